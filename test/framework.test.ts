@@ -22,6 +22,8 @@ const ofSystems = new RegExp(`^src/(?:${[
   'protocols/[a-z-]+',
 ].join('|')})(?:$|/)`, 'u');
 
+const emptyList = (name: string): string => `export const ${name}: readonly import('../actors/system.ts').SystemDefinition[] = [];\n`;
+
 describe('without any system', () => {
   const folder = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-framework-'));
   const run = (...words: readonly string[]): string => {
@@ -38,8 +40,8 @@ describe('without any system', () => {
       cpSync(join(root, 'examples', name), join(folder, 'examples', name));
     }
     symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-    const none = "import type { SystemDefinition } from './system.ts';\n\nexport const systems: readonly SystemDefinition[] = [];\n";
-    for (const list of ['actors/systems.ts', 'scenario/systems-on-demand.ts']) writeFileSync(join(folder, 'src', list), none);
+    writeFileSync(join(folder, 'src/actors/systems.ts'), emptyList('systems'));
+    writeFileSync(join(folder, 'src/scenario/systems-on-demand.ts'), emptyList('systemsOnDemand'));
     const verbs = 'export const systemVerbs: Record<string, (...parts: unknown[]) => void> = {};\n';
     writeFileSync(join(folder, 'src/cli/system-verbs.ts'), verbs);
     writeFileSync(join(folder, 'register.yaml'), `name: register
@@ -50,7 +52,7 @@ expect: [{ sometimes: somebody got what somebody put }]
   });
 
   it('type-checks', () => {
-    expect(run('node_modules/typescript/bin/tsc', '-p', 'tsconfig.build.json', '--noEmit')).toBe('');
+    expect(run('node_modules/typescript/bin/tsc', '-p', 'tsconfig.build.json', '--noEmit', '--singleThreaded')).toBe('');
   });
 
   it.each(['sim', 'memory'])('runs a role in the world "%s"', (world) => {

@@ -5,7 +5,7 @@
  * neither needs the code that replays runs or draws charts.
  */
 import type { ReportWriter } from '../run/result.ts';
-import { systems } from '../scenario/systems-on-demand.ts';
+import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
 import type { Engine } from './engine.ts';
 
 const writeReport: ReportWriter = async (folder, registry) => {

@@ -23,7 +23,7 @@ import type { Registry } from '../scenario/registry.ts';
 import { importKnownFiles } from '../scenario/role-files.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { loadSystems } from '../scenario/needed-systems.ts';
-import { systems } from '../scenario/systems-on-demand.ts';
+import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
 
 const port = present(parentPort, 'the port of a compute thread');
 const { roleFiles, roleNames, servesOneNode = false, line, servesSimulations, denseModule } = workerData as ThreadData;
@@ -51,7 +51,7 @@ async function serve({ number, task: name, input, blobs }: ToThread): Promise<Fr
     throw error;
   }
   const task = present(tasks.get(name), `the task "${name}"`);
-  const given = new Map(blobs.map(([ref, bytes]) => [ref.blob, bytes]));
+  const given = new Map(blobs.map(([ref, bytes]) => [ref.blob, guarded(bytes)]));
   const store = new BlobStore(sha256Node);
   const made: NamedBlob[] = [];
   let hasDropped = false;
@@ -73,6 +73,12 @@ async function serve({ number, task: name, input, blobs }: ToThread): Promise<Fr
     tell({ kind: 'dropped', number });
   }
   return { kind: 'answered', number, answer, blobs: made };
+}
+
+/** A user's code may change what it reads. It gets a copy of each blob that a live node would copy too. */
+function guarded(bytes: Uint8Array): Uint8Array {
+  if (roleFiles.length === 0 || !(bytes.buffer instanceof SharedArrayBuffer)) return bytes;
+  return bytes.length < sharedBytesMinFor(false) ? new Uint8Array(bytes) : bytes;
 }
 
 function namesBlob(input: Value, { blob }: BlobRef): boolean {

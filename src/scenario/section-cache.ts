@@ -31,17 +31,20 @@ export class SectionCache {
 
   /** As `prepareSections`. Each run has its own copy, so a role that changes its configuration affects no other run. */
   prepare(scenario: ResolvedScenario, registry: Registry, supplies: Files, blobs: BlobStore): Sections {
+    // A user's code may also change the blobs that it reads.
+    const hasOwnCode = registry.own.size > 0 || registry.modules.size > 0;
+    const guarded = (bytes: Uint8Array): Uint8Array => (hasOwnCode ? new Uint8Array(bytes) : bytes);
     const key = encode([Object.entries(scenario.nodes), Object.entries(scenario.sections)]);
     const known = this.#find(key, registry, supplies);
     if (known !== undefined) {
-      for (const [ref, bytes] of known.written) blobs.putHashed(ref, bytes);
+      for (const [ref, bytes] of known.written) blobs.putHashed(ref, guarded(bytes));
       return structuredClone(known.sections);
     }
     this.#latest = undefined; // Two data sets may not fit into memory.
     const written: WrittenBlob[] = [];
     const put = (bytes: Uint8Array): BlobRef => {
       const ref = blobs.put(bytes);
-      written.push([ref, bytes]);
+      written.push([ref, guarded(bytes)]);
       return ref;
     };
     const sections = prepareSections(scenario, registry, supplies, { put });

@@ -17,7 +17,7 @@ function onDemand(outline: SystemOutline, roleNames: string[], load: UnloadedSys
   return { ...outline, roles: [], roleNames, load };
 }
 
-export const systems: readonly UnloadedSystem[] = [
+export const systemsOnDemand: readonly UnloadedSystem[] = [
   onDemand(learningOutline, ['aggregator', 'bootstrap', 'client', 'worker'],
     async () => (await import('../actors/learning/system.ts')).learning),
   onDemand(gossipOutline, ['gossiper'],

@@ -23,7 +23,7 @@ import { openScenario } from '../scenario/resolve.ts';
 import { nodeAt, parseSource, plainValue } from '../scenario/source.ts';
 import { trialEnd, TrialRunner } from '../run/trial.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
-import { systems } from '../scenario/systems-on-demand.ts';
+import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
 import type { FaultInWords } from './fault-arbitrary.ts';
 import { startLearning } from './learning.ts';
 

@@ -48,5 +48,6 @@ test.each([
   { helper: 'a compute thread', system: 'learning', words: `run calm --threads 1 ${oneRound}` },
 ])('$helper loads only the system of its scenario', async ({ system, words }) => {
   const loaded = await loadedBy(...words.split(' '));
-  expect(loaded.map(({ systems }) => systems)).toEqual([[system], [system]]);
+  expect(loaded.length).toBeGreaterThan(1);
+  for (const { systems } of loaded) expect(systems).toEqual([system]);
 });

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
-import { systems as onDemand } from '../../src/scenario/systems-on-demand.ts';
+import { systemsOnDemand as onDemand } from '../../src/scenario/systems-on-demand.ts';
 import { systems } from '../../src/actors/systems.ts';
 import { PreparedSource } from '../../src/analysis/processes/prepared-source.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import { isUnloaded, loadSystems } from '../../src/scenario/needed-systems.ts';
+import { createRegistry } from '../../src/scenario/registry.ts';
 import { scenarioFiles } from '../support/shipped-scenarios.ts';
 
 const isLoaded = (system: (typeof systems)[number]): boolean => !isUnloaded(system);
@@ -44,11 +45,7 @@ test.each([
   expect(meaning).toEqual({ ...await meaningOf('scenarios/rumours.yaml', [override], systems), kind: 'refused' });
 });
 
-test('the process of a study adds the systems of each run that it is given', async () => {
+test('the process of a study knows the measures of every system, whatever its runs use', async () => {
   const source = await PreparedSource.load({ roleFiles: [], text: null, file: 'study.yaml', overrides: [] }, undefined);
-  for (const name of ['rumours', 'calm']) {
-    const loaded = await meaningOf(`scenarios/${name}.yaml`, [], systems);
-    if (loaded.kind === 'loaded') await source.importModules(loaded.scenario);
-  }
-  expect(source.registry.systems.filter(isLoaded).map(({ name }) => name)).toEqual(['learning', 'gossip']);
+  expect([...source.registry.measures.keys()]).toEqual([...createRegistry(systems).measures.keys()]);
 });

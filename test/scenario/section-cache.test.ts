@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
+import type { BlobRef } from '../../src/kernel/blobs.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import type { SectionDefinition } from '../../src/protocols/define.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
@@ -21,7 +22,7 @@ function cacheOfGossip() {
     const blobs = new BlobStore(sha256Node);
     const scenario = resolved(text, sets, { seed }, shipped);
     const { gossip } = cache.prepare(scenario, registry, { files, gunzip: (bytes) => bytes }, blobs);
-    return { gossip: gossip!, blobs: blobs.save() };
+    return { gossip: gossip!, blobs: blobs.save(), data: blobs.get(gossip!['data'] as BlobRef) };
   }
   return { prepare, run, registry: usual.registry };
 }
@@ -35,6 +36,12 @@ test('later seeds get the sections and blobs of the first, whatever a run did to
     Object.assign(prepared.gossip, { tellers: 99 });
   }
   expect(prepare).toHaveBeenCalledOnce();
+});
+
+test("what a user's task does to prepared data stays within its run", () => {
+  const { run, registry } = cacheOfGossip();
+  const withOwn = { ...registry, own: new Set(['mine']) };
+  expect([1, 2, 3].map((seed) => run({ seed, registry: withOwn }).data[0]!++)).toEqual([7, 7, 7]);
 });
 
 test('other options, nodes, files or roles are prepared anew', () => {

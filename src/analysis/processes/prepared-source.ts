@@ -26,15 +26,14 @@ import { loadSystems, roleNamesIn } from '../../scenario/needed-systems.ts';
 import { refusedFigures } from './lost.ts';
 import type { RunFigures, ScenarioSource } from './process-messages.ts';
 import { programKey } from '../../scenario/programs.ts';
-import { systems } from '../../scenario/systems-on-demand.ts';
+import { systemsOnDemand } from '../../scenario/systems-on-demand.ts';
 
 export type ResolvedRun =
   | { readonly kind: 'resolved'; readonly scenario: ResolvedScenario }
   | { readonly kind: 'refused'; readonly figures: RunFigures };
 
 export class PreparedSource {
-  registry: Registry;
-  readonly #own: readonly RoleDefinition[];
+  readonly registry: Registry;
   readonly #root: SourceNode | null;
   readonly #dataFolder: string | undefined;
   readonly #file: string;
@@ -46,11 +45,10 @@ export class PreparedSource {
   private constructor(
     source: ScenarioSource,
     root: SourceNode | null,
-    own: readonly RoleDefinition[],
+    registry: Registry,
     dataFolder: string | undefined,
   ) {
-    this.registry = createRegistry(systems, own);
-    this.#own = own;
+    this.registry = registry;
     this.#dataFolder = dataFolder;
     this.#root = root;
     this.#file = source.file;
@@ -61,20 +59,9 @@ export class PreparedSource {
     const root = rootOf(source);
     const names = (source.roleNames ?? namesOfRoles(root)).filter((name) => !isModulePath(name));
     const files = names.map((name, index) => ({ name, path: source.roleFiles[index]! }));
-    const prepared = new PreparedSource(source, root, await importKnownFiles(files), dataFolder);
+    const prepared = new PreparedSource(source, root, await registryFor(root, await importKnownFiles(files)), dataFolder);
     for (const { name, path } of files) prepared.#digests.set(name, roleFileDigest(path));
-    if (root === null) return prepared;
-    await prepared.#loadSystems(roleNamesIn(root));
-    // The text may name an adversary or a role of a system that it has no nodes of.
-    if (prepared.resolve(1).kind === 'refused') await prepared.#loadSystems();
     return prepared;
-  }
-
-  /** Adds the systems of these roles to the registry, or all systems. */
-  async #loadSystems(roleNames?: readonly string[]): Promise<void> {
-    const { systems: known, modules } = this.registry;
-    this.registry = { ...createRegistry(await loadSystems(known, roleNames), this.#own), modules };
-    this.#resolver = undefined;
   }
 
   /** The roles with one of them altered. The latest mutant is kept, since its seeds come one after another. */
@@ -93,11 +80,8 @@ export class PreparedSource {
     return { kind: 'refused', figures: refusedFigures(resolution.problems.map(problemText).join('; '), 0) };
   }
 
-  /** Imports the systems and modules that a scenario names. They may differ between the cells of a study. */
+  /** Imports the modules that a scenario names. They may differ between the cells of a study. */
   async importModules(scenario: ResolvedScenario): Promise<void> {
-    const roleNames = Object.keys(scenario.nodes);
-    if (roleNames.some((name) => !this.registry.roles.has(name))) await this.#loadSystems(roleNames);
-    if (scenario.wrap.some(({ as }) => !this.registry.adversaries.has(as))) await this.#loadSystems();
     const files = ownRolesOf(scenario, this.#file).filter(({ name }) => !this.#digests.has(name));
     await importKnownFiles(files, this.registry.modules);
     for (const { name, path } of files) this.#digests.set(name, roleFileDigest(path));
@@ -120,6 +104,16 @@ export class PreparedSource {
     const data = Object.fromEntries([...files].map(([name, bytes]) => [name, digestOfFile(bytes, sha256Node)]));
     return runIdOf(scenario, Object.keys(scenario.roles).map((name) => this.#digests.get(name)!), data);
   }
+}
+
+/** Runs that come resolved, as those of a study do, may have the roles and measures of any system. */
+async function registryFor(root: SourceNode | null, own: readonly RoleDefinition[]): Promise<Registry> {
+  if (root !== null) {
+    const registry = createRegistry(await loadSystems(systemsOnDemand, roleNamesIn(root)), own);
+    // This fails for a text that names an adversary or a role of a system that it has no nodes of.
+    if (resolverOfSeeds(root, registry)(1).kind === 'resolved') return registry;
+  }
+  return createRegistry(await loadSystems(systemsOnDemand), own);
 }
 
 /** Names under `roles`, in the order of the file, which is that of the role files. */

@@ -10,7 +10,7 @@ import { NodeFolderRefused } from '../../node/storage/refused.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { Problem } from '../../scenario/problems.ts';
-import { systems } from '../../scenario/systems-on-demand.ts';
+import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
 import { configurationsIn } from '../../service/control-addresses.ts';
 import { readNodeConfiguration } from '../../service/node-configuration.ts';
 import type { NodeConfiguration } from '../../service/node-configuration.ts';

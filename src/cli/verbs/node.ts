@@ -18,7 +18,7 @@ import { spareMemory } from '../../service/spare-memory.ts';
 import { readTraceSettings } from '../../service/trace-settings.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { Problem } from '../../scenario/problems.ts';
-import { systems } from '../../scenario/systems-on-demand.ts';
+import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { NodeVerbFlags, Surroundings } from '../surroundings.ts';

@@ -15,7 +15,7 @@ import type { FromNodeProcess, ToNodeProcess } from './process-messages.ts';
 import { spareMemory } from '../../service/spare-memory.ts';
 import { ProgramRunner } from '../../compute/program-runner.ts';
 import { programOfNodes } from '../../scenario/programs.ts';
-import { systems } from '../../scenario/systems-on-demand.ts';
+import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
 import { isJudged, VitalsWatcher } from './vitals.ts';
 
 let launcher: LocalLauncher | undefined;

@@ -7,7 +7,7 @@ import { takeOverSeconds } from '../../../src/analysis/queue/batch-queue.ts';
 import { QueueLink } from '../../../src/analysis/queue/link.ts';
 import { queuedWork } from '../../../src/analysis/queue/served-work.ts';
 import { codeId } from '../../../src/scenario/identity.ts';
-import { systems } from '../../../src/scenario/systems-on-demand.ts';
+import { systemsOnDemand as systems } from '../../../src/scenario/systems-on-demand.ts';
 import { patienceMs } from '../../support/patience.ts';
 import { pinnedLines } from '../../support/pinned-traces.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
