@@ -125,6 +125,17 @@ boundaries:
         remaining: You must get the publisher's key over a channel that you trust, and verify with an Orrery that you trust.
         tests:
           test/release/verify.test.ts: ['a manifest is refused if it was edited, signed by another key or signed for another purpose']
+      - id: release-planted-cache
+        category: tampering
+        threat: Another user of the machine plants code in Orrery's code cache, which lies in the temporary folder.
+        control: An entry is used only if it belongs to this user, and no other user can write it.
+        remaining: >-
+          `orrery verify` does not read the cache, and Node's own compile cache lacks this check. On a shared machine, name a
+          private folder in `NODE_COMPILE_CACHE`, or set `NODE_DISABLE_COMPILE_CACHE=1`.
+        tests:
+          test/platform/code-cache/loader.test.ts:
+            - entries that are damaged, or that others could write, are made again
+            - runs without a store where its folder cannot be made, or is open to others
       - id: release-changed-files
         category: tampering
         threat: Files of a release or of an installation are changed.

@@ -2,7 +2,8 @@
  * Tripwires on Node's modules: the sources of time and chance that a role could import besides the globals.
  *
  * host/tripwires knows no module of Node, so this file names their functions. Named imports of a builtin are
- * copies; `syncBuiltinESMExports` updates those as well, in roles that were loaded before and after.
+ * copies; `syncBuiltinESMExports` updates those as well, in roles that were loaded before and after. It does not reach
+ * Orrery's own modules under the code cache; test/tidy keeps Node's modules out of those that run within a step.
  */
 import crypto from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';

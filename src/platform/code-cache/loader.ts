@@ -20,7 +20,7 @@ interface LinkedModule {
   /** Undefined for a module that Node loads. */
   body: TranslatedModule['body'];
   imports: readonly LinkedModule[];
-  /** Also true while its imports are being linked, which is how a cycle shows. */
+  /** A script cannot wait for an import that waits for it. True during linking, which is how a cycle shows. */
   reachesCycle: boolean;
   exports?: Exports;
   failure?: { readonly error: unknown };
@@ -63,10 +63,14 @@ function link(url: string): LinkedModule {
   module.reachesCycle = true;
   const imports = requests.map(({ specifier }) => link(resolve(specifier, url)));
   const reachesCycle = imports.some((imported) => imported.reachesCycle);
-  const readsVariables = imports.some((imported, index) => imported.exportsVariables && requests[index]!.takesNames);
-  // A script copies its imports once, before it runs. That would be too early in these two cases.
-  const needsNode = reachesCycle || readsVariables;
+  const needsNode = reachesCycle || !imports.every((imported, index) => canCopy(requests[index]!.names, imported));
   return Object.assign(module, { exportNames, exportsVariables, imports, reachesCycle, body: needsNode ? undefined : body });
+}
+
+/** A copy would miss the assignments to a variable, and hide that a name is not exported. */
+function canCopy(names: readonly string[], { body, exportNames, exportsVariables }: LinkedModule): boolean {
+  if (exportsVariables) return names.length === 0;
+  return body === undefined || names.every((name) => exportNames.includes(name));
 }
 
 /** Unlike an `import`, this leaves the module's lazy exports unevaluated. */

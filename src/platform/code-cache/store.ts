@@ -18,6 +18,7 @@ const originName = 'origin';
 const checksumBytes = 4;
 /** A file that was changed this recently may be changed again without getting another time. */
 const settleMs = 2_000;
+const keptMs = 30 * 24 * 3_600_000;
 
 const folder = openFolder();
 
@@ -47,11 +48,13 @@ function isPrivate({ uid, mode }: Stats): boolean {
   return process.geteuid === undefined || (uid === process.geteuid() && (mode & 0o022) === 0);
 }
 
-/** Removes the entries of installations that are gone. */
+/** Removes the entries of installations that are gone, and old ones, such as those of a former Node. */
 function removeOrphans(ofUser: string): void {
   for (const name of fs.readdirSync(ofUser)) {
     const origin = readPrivate(join(ofUser, name, originName))?.toString();
-    if (origin && !fs.existsSync(origin)) fs.rmSync(join(ofUser, name), { recursive: true, force: true });
+    if (!origin) continue;
+    const writtenAtMs = fs.statSync(join(ofUser, name), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+    if (!fs.existsSync(origin) || Date.now() - writtenAtMs > keptMs) fs.rmSync(join(ofUser, name), { recursive: true, force: true });
   }
 }
 
@@ -59,7 +62,7 @@ function removeOrphans(ofUser: string): void {
 function readPrivate(path: string): Buffer | undefined {
   let descriptor: number | undefined;
   try {
-    descriptor = fs.openSync(path, 'r');
+    descriptor = fs.openSync(path, fs.constants.O_RDONLY | fs.constants.O_NOFOLLOW);
     const status = fs.fstatSync(descriptor);
     if (!isPrivate(status)) return undefined;
     const bytes = Buffer.allocUnsafe(status.size);

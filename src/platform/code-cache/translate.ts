@@ -9,8 +9,8 @@ import type { Export, Import, StaticImport } from 'es-module-lexer';
 
 export interface ModuleRequest {
   readonly specifier: string;
-  /** Whether single names are taken from it. A script copies their values once. */
-  readonly takesNames: boolean;
+  /** The names between the braces. A script copies their values once. */
+  readonly names: readonly string[];
 }
 
 export interface ModuleOutline {
@@ -41,6 +41,7 @@ const importClause = new RegExp(
 );
 /** A whole list of exports, which may have comments, or the keyword before a declaration. */
 const exportKeyword = /export(?:\s*\{(?:[\w$\s,]|\/\*(?:[^*]|\*(?!\/))*\*\/)*\}|(?=\s+(?:const|class|function|async)\b))/uy;
+const listedName = /(?<=[{,]\s*)[\w$]+/gu;
 const variableExport = /export\s+(?:let|var)\b/uy;
 
 /** Translates JavaScript. Throws for a text that the lexer cannot read. */
@@ -50,7 +51,7 @@ export function translate(source: string): Translation {
   const outline: ModuleOutline = {
     requests: statements.map((statement) => ({
       specifier: statement.specifier,
-      takesNames: clauseOf(source, statement).includes('{'),
+      names: clauseOf(source, statement).match(listedName) ?? [],
     })),
     exportNames: exports.flatMap((exported) => (exported.type === 'reexport-all' ? [] : [exported.name])),
     exportsVariables: exports.some(({ exportStart }) => matchAt(variableExport, source, exportStart) !== undefined),
@@ -68,9 +69,9 @@ function isStatement(imported: Import): imported is StaticImport {
   return imported.type === 'static' || imported.type === 'reexport-star';
 }
 
-/** A statement up to the quote of its specifier. */
+/** A statement up to the quote of its specifier, without block comments. */
 function clauseOf(source: string, { importStart, start }: StaticImport): string {
-  return source.slice(importStart, start - 1);
+  return source.slice(importStart, start - 1).replaceAll(/\/\*.*?\*\//gsu, ' ');
 }
 
 function matchAt(sticky: RegExp, source: string, position: number): string | undefined {

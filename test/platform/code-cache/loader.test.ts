@@ -46,6 +46,7 @@ test('modules behave as under Node: at the first start, and from the store', () 
     'src/waits.js': "export * from './once.js'; export default await 7;",
     'src/above.js': "import seven, { token } from './waits.js'; export const above = [seven, token];",
     'src/throws.js': 'console.log("thrown once"); throw new RangeError();',
+    'src/misspelt.js': "import { token, tokn as other } from './once.js';",
     'src/wrong.js': 'export const = ;',
     'src/tries.js': 'export const tries = (name) => import(`./${name}.js`).catch((error) => error.code ?? error.name);',
     'user.js': `import * as forms from './src/forms.ts';
@@ -56,10 +57,10 @@ test('modules behave as under Node: at the first start, and from the store', () 
       import { tries } from './src/tries.js';
       console.log(JSON.stringify(forms), new forms.Sep(), forms.place(), seen, even(4), above);
       console.log(new Set([token, forms.renamed, forms.whole.token, forms.space.token, (await forms.later()).token, above[1]]).size);
-      for (const name of ['throws', 'throws', 'wrong', 'missing']) console.log(await tries(name));`,
+      for (const name of ['throws', 'throws', 'wrong', 'misspelt', 'missing']) console.log(await tries(name));`,
   });
   const expected = run({ NODE_DISABLE_COMPILE_CACHE: '1' });
-  expect(expected).toMatch(/ forms\.ts:10:\d+ 1 true .*\n1\nthrown once\nRangeError\nRangeError\nSyntaxError\nERR_MODULE_NOT_FOUND$/u);
+  expect(expected).toMatch(/ forms\.ts:10:\d+ 1 true .*\n1\nthrown once\n(?:RangeError\n){2}(?:SyntaxError\n){2}ERR_MODULE_NOT_FOUND$/u);
   expect(entries()).toEqual([]);
   expect([run(), run()]).toEqual([expected, expected]);
   expect(entries().filter((path) => readFileSync(path, 'latin1').includes('return { __proto__: null, "Sep"'))).toHaveLength(1);
