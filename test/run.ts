@@ -69,6 +69,7 @@ async function runTests(files: readonly string[], options: readonly string[]): P
     NODE_COMPILE_CACHE: join(tmpdir(), 'node-compile-cache'),
     ...process.env,
     ORRERY_TEST_LIST: join(folder, 'files'),
+    ORRERY_TEST_TIER: tier,
     ORRERY_TEST_SEED: String(testSeed),
     ...(tier === '--all' && !records && { ORRERY_TEST_ALL: '1' }),
     ...(records && { ORRERY_TEST_RECORD: '1' }),

@@ -58,6 +58,9 @@ function layOut(root: string, built: boolean): string {
   cpSync(join(repositoryRoot, 'bin', 'orrery.mjs'), join(root, 'bin', 'orrery.mjs'));
   writeFileSync(join(root, 'package.json'), '{ "type": "module" }');
   writeFileSync(join(code, built ? 'main.js' : 'main.ts'), commandLine);
+  const cache = join(code, '..', 'platform', 'code-cache');
+  mkdirSync(cache, { recursive: true });
+  writeFileSync(join(cache, built ? 'loader.js' : 'loader.ts'), 'export const importModule = (url) => import(url);');
   return join(root, 'bin', 'orrery.mjs');
 }
 

@@ -3,21 +3,17 @@
  *
  * The heap is measured after collections, over so many names that keeping them would show tenfold.
  */
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
 import { Destinations } from '../../src/host/destinations.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
+import { collectGarbage } from '../../src/platform/memory.ts';
 import { Chance } from '../../src/simulator/chance.ts';
 import { speech, upTo } from '../support/puppet.ts';
 import { fault, nodes, simulated } from '../support/sim-world.ts';
 
-setFlagsFromString('--expose-gc');
-const collect = runInNewContext('gc') as () => void;
-
 function heapBytes(): number {
-  collect();
-  collect();
+  collectGarbage();
+  collectGarbage();
   return process.memoryUsage().heapUsed;
 }
 

@@ -49,7 +49,7 @@ export class ExplorerClient {
     this.explorer = new Explorer({
       root: this.root, version: '0',
       engine: {
-        executeScenario: engine.executeScenario, systems: engine.systems, dataFolder: undefined,
+        executeScenario: engine.executeScenario, systems, dataFolder: undefined,
         runLine: (file) => `npx orrery run ${file}`,
       },
     });

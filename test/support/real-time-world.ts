@@ -50,7 +50,7 @@ export interface RealTimeOptions {
   readonly delayMsMax: number;
 }
 
-/** A whole number of 53 bits from the operating system. */
+/** A whole number of 53 bits, drawn from the seed of the tests. */
 function entropy(): number {
   const [high, low] = [randomInt(2 ** 32), randomInt(2 ** 32)];
   return (high >>> 11) * 0x1_0000_0000 + low;

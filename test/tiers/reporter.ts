@@ -10,9 +10,10 @@ import { MinimalReporter } from 'vitest/node';
 import type { TestCase, TestModule, TestRunEndReason } from 'vitest/node';
 import { readThreats, unconfirmed } from '../operator/threat-table.ts';
 import { testSeed } from '../support/seed.ts';
-import { recordCost } from './costs.ts';
+import { readCosts, recordCost } from './costs.ts';
 import { closingLines } from './results.ts';
 import type { Results } from './results.ts';
+import { tierOf } from './tiers.ts';
 
 const failureLengthMax = 600;
 
@@ -49,12 +50,22 @@ function resultsOf(modules: readonly TestModule[], errorsOutside: readonly Seria
   return { passed, failures, skipReasons };
 }
 
+/** `--ci` repeats some files of `npm test` for their coverage. They count again only if they fail. */
+function withoutRepeats(modules: readonly TestModule[]): readonly TestModule[] {
+  if (process.env['ORRERY_TEST_TIER'] !== '--ci') return modules;
+  const costs = readCosts();
+  return modules.filter((module) => !module.ok() || tierOf(module.relativeModuleId, costs) !== 'quick');
+}
+
 export class CountingReporter extends MinimalReporter {
   override onTestModuleEnd(module: TestModule): void {
     super.onTestModuleEnd(module);
     const { processorSeconds } = module.meta();
     if (process.env['ORRERY_TEST_RECORD'] === undefined || processorSeconds === undefined) return;
-    if (module.state() === 'passed') recordCost(module.relativeModuleId, processorSeconds);
+    const file = module.relativeModuleId;
+    // A file that did not run whole may cost more than it did here.
+    const isWhole = [...module.children.allTests()].every((test) => test.result().state === 'passed');
+    recordCost(file, isWhole ? processorSeconds : Math.max(processorSeconds, readCosts()[file] ?? 0));
   }
 
   override onTestRunEnd(
@@ -63,7 +74,7 @@ export class CountingReporter extends MinimalReporter {
     reason: TestRunEndReason,
   ): void {
     super.onTestRunEnd(modules, unhandledErrors, reason);
-    const results = resultsOf(modules, unhandledErrors);
+    const results = resultsOf(withoutRepeats(modules), unhandledErrors);
     if (process.send !== undefined) process.send({ ...results, failures: [...results.failures, ...this.#nameUnconfirmed(modules)] });
     // Coverage is printed after this moment, so the last line waits for the end of the process.
     else process.once('exit', () => process.stdout.write(closingLines([results])));

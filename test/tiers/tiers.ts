@@ -17,7 +17,10 @@ const unmeasuredLongSeconds = 30;
 export const shareCount = 12;
 
 /** In `npm test` at any cost: every system and verb from end to end, what commands load, and the rules of the source. */
-const alwaysQuick = ['test/end-to-end/tour/', 'test/end-to-end/loaded-modules.test.ts', 'test/tidy.test.ts'];
+const alwaysQuick = [
+  'test/end-to-end/tour/', 'test/end-to-end/loaded-modules.test.ts',
+  'test/tidy', 'test/operator/threats.test.ts', 'test/release/licences.test.ts',
+];
 
 /** Long files that every `.ci/run` has. */
 const alwaysInCi = ['test/compatibility/', 'test/package.long.test.ts', 'test/end-to-end/main-job.long.test.ts'];

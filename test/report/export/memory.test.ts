@@ -1,18 +1,14 @@
 /** A trace may be larger than memory: what an export holds does not grow with what it has written. */
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import type { TraceReader, TraceRecord } from '../../../src/judge/trace-reader.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
+import { collectGarbage } from '../../../src/platform/memory.ts';
 import { JsonLinesWriter } from '../../../src/report/export/json-lines.ts';
 import { OtlpWriter } from '../../../src/report/export/otlp-spans.ts';
 import { PerfettoWriter } from '../../../src/report/export/perfetto.ts';
 import type { RunAbout } from '../../../src/report/export/run-about.ts';
 import { ShivizWriter } from '../../../src/report/export/shiviz.ts';
 import { writeSteps } from '../../../src/report/export/traced-steps.ts';
-
-setFlagsFromString('--expose-gc');
-const collect = runInNewContext('gc') as () => void;
 
 const steps = 20_000;
 /** Of a step that was kept; it takes more than 400 bytes, with its message and its cause. */
@@ -55,7 +51,7 @@ it.each([
   const heap: number[] = [];
   const measure = (step: number): void => {
     if (step !== steps / 4 && step !== steps - 1) return;
-    collect();
+    collectGarbage();
     heap.push(process.memoryUsage().heapUsed);
   };
   const trace = { records: () => talk(measure) } as unknown as TraceReader;
