@@ -29,7 +29,10 @@ const [mocked, plain] = [files.filter((file) => mocking.has(file)), files.filter
 const cache = process.argv.includes('--coverage') ? [] : ['src/platform/code-cache/loader.ts'];
 const loadedByNode = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  execArgv: [...cache, 'test/support/own-package.ts'].map((path) => `--import=${new URL(path, import.meta.url).href}`),
+  execArgv: [
+    ...[...cache, 'test/support/own-package.ts'].map((path) => `--import=${new URL(path, import.meta.url).href}`),
+    '--disable-warning=MODULE_TYPELESS_PACKAGE_JSON', // Tests write role files into folders without a package.json.
+  ],
 };
 
 // No test is about speed, so this limit only ends what hangs, also on a busy machine.

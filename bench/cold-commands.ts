@@ -37,8 +37,8 @@ export const coldCommands: readonly ColdCommand[] = [
   { name: 'lossy-ring-installed', isInstalled: true, words: orrery('run', `dist/${ring}`, '--no-report') },
   { name: 'lossy-ring-report', words: orrery('run', ring) },
   { name: 'rumours-1000', words: orrery('run', 'scenarios/rumours.yaml', '--set', 'nodes.gossiper=1000', '--no-report') },
-  hunt('lazy-workers', 4),
-  hunt('training-on-chain', 6),
+  hunt('lazy-workers', 10),
+  hunt('training-on-chain', 10),
 ];
 
 /** What a run or a hunt has found, without wall times and ids of code; undefined if it wrote no result. */

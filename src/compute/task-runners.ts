@@ -10,7 +10,7 @@ import { TaskCache } from './task-cache.ts';
 import type { OwnRole } from '../scenario/role-files.ts';
 import { ThreadPool } from './threads.ts';
 import { availableMemoryBytes } from '../platform/memory.ts';
-import { ownModule, threadEntry } from '../platform/own-processes.ts';
+import { ownModule } from '../platform/own-processes.ts';
 import { sha256Node } from '../platform/sha256.ts';
 
 /** Maximum size of the task cache of one process, in bytes. */
@@ -26,7 +26,7 @@ export function computeThreads(
   servesOneNode = false,
   roleNames?: readonly string[],
 ): ThreadPool {
-  const entry = threadEntry(ownModule('./compute-thread', import.meta.url));
+  const entry = ownModule('./compute-thread', import.meta.url);
   return new ThreadPool(size, entry, { roleFiles, roleNames, servesOneNode });
 }
 

@@ -5,13 +5,14 @@
  * task and its input. Large blobs are in shared memory, so that reading them needs no copy. When a thread dies,
  * every waiting job is rejected and the run ends as `crash` instead of hanging. Resident tasks all go to the first thread.
  */
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
 import { forEachBlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import { denseKernels } from '../ml/training/dense-kernels.ts';
+import { startOwnThread } from '../platform/own-processes.ts';
 import { compileWide } from '../platform/wide-vectors.ts';
 import { BlobGarbage, eventLoopIntervals } from './blob-garbage.ts';
 import { openBlobLine, supplyBlob } from './blobs-on-demand.ts';
@@ -146,7 +147,7 @@ export class ThreadPool {
     const servesSimulations = this.#servesSimulations;
     const denseModule = servesSimulations ? (wideDenseModule ??= compileWide(denseKernels)) : undefined;
     const workerData: ThreadData = { ...this.#setup, line, servesSimulations, denseModule };
-    const thread = new Worker(this.#entry, { workerData, transferList: [line.port] });
+    const thread = startOwnThread(this.#entry, { workerData, transferList: [line.port] });
     this.#threads.set(thread, new Set());
     thread.on('message', (message: FromThread) => this.#answered(thread, near, message));
     thread.on('error', (error) => this.#fail(new ThreadFailure('crashed', `a compute thread failed: ${String(error)}`)));

@@ -2,6 +2,9 @@
 import { fork } from 'node:child_process';
 import type { ChildProcess, ForkOptions } from 'node:child_process';
 import { flushCompileCache } from 'node:module';
+import { fileURLToPath } from 'node:url';
+import { Worker } from 'node:worker_threads';
+import type { WorkerOptions } from 'node:worker_threads';
 
 /** A module by its path without an ending, which is .ts in a checkout and .js in a package. */
 export function ownModule(path: string, from: string): URL {
@@ -19,10 +22,11 @@ export function forkOwn(entry: URL, parameters: readonly string[], options: Fork
   return fork(entry, parameters, { serialization: 'advanced', ...options, execArgv: [...preloads, ...flags] });
 }
 
-/** What a `Worker` is given to run `entry`. */
-export function threadEntry(entry: URL): URL {
+/** The thread has the path of `entry` in `process.argv[1]`, where users' modules look for the main module. */
+export function startOwnThread(entry: URL, options: WorkerOptions): Worker {
   const program = `${enableCompileCache};
     const { importModule } = await import(${JSON.stringify(loader)});
     await importModule(${JSON.stringify(entry)});`;
-  return new URL(`data:text/javascript,${encodeURIComponent(program)}`);
+  const start = new URL(`data:text/javascript,${encodeURIComponent(program)}`);
+  return new Worker(start, { ...options, argv: [fileURLToPath(entry)] });
 }

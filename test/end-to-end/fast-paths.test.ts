@@ -13,9 +13,10 @@ test.skipIf(process.arch !== 'x64')('the surrogate model trains without SIMD, in
   expect(verdictLineOf(stdout)['trace']).toBe(pinnedLines().get('scenarios/calm.yaml')!.line.split(' ')[1]);
 });
 
-test("a user's task on a thread changes only its own copy of a blob", async () => {
+test("a user's task on a thread finds process.argv, and changes only its own copy of a blob", async () => {
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'counter.mjs'), `import { protocol, role } from 'orrery';
+    if (process.argv[1].endsWith('counter.mjs')) console.log('started as a program');
     const task = (name, run) => ({ name, version: 1, work: () => 1e6, small: () => false, run });
     export default role('counter', {
       protocol: protocol('counting', { messages: {}, observations: { unchanged: {} } }),

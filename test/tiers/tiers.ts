@@ -14,7 +14,7 @@ export const quickSecondsMax = 1;
 const unmeasuredLongSeconds = 30;
 
 /** `.ci/run` takes one of so many shares of the long files. */
-export const shareCount = 12;
+export const shareCount = 16;
 
 /** In `npm test` at any cost: every system and verb from end to end, what commands load, and the rules of the source. */
 const alwaysQuick = [
