@@ -20,8 +20,11 @@ export interface ColdRun extends TreeUsage {
   readonly result: string;
 }
 
+/** A path below the root of a version, or the name of a shipped scenario. */
+const located = (root: string, scenario: string): string => (scenario.includes('/') ? join(root, scenario) : scenario);
+
 const orrery = (verb: string, scenario: string, ...flags: readonly string[]): ColdCommand['words'] =>
-  (root) => [process.execPath, join(root, 'bin', 'orrery.mjs'), verb, join(root, scenario), ...flags];
+  (root) => [process.execPath, join(root, 'bin', 'orrery.mjs'), verb, located(root, scenario), ...flags];
 
 /** The number of workers is fixed, because each pays for its own start. */
 const hunt = (scenario: string, seeds: number): ColdCommand => ({
@@ -36,7 +39,7 @@ export const coldCommands: readonly ColdCommand[] = [
   { name: 'lossy-ring', words: orrery('run', ring, '--no-report') },
   { name: 'lossy-ring-installed', isInstalled: true, words: orrery('run', `dist/${ring}`, '--no-report') },
   { name: 'lossy-ring-report', words: orrery('run', ring) },
-  { name: 'rumours-1000', words: orrery('run', 'scenarios/rumours.yaml', '--set', 'nodes.gossiper=1000', '--no-report') },
+  { name: 'rumours-1000', words: orrery('run', 'rumours', '--set', 'nodes.gossiper=1000', '--no-report') },
   hunt('lazy-workers', 10),
   hunt('training-on-chain', 10),
 ];

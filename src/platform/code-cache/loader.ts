@@ -44,11 +44,20 @@ function isCached(url: string): boolean {
 }
 
 function resolve(specifier: string, parentUrl: string): string {
-  if (specifier.startsWith('.')) return new URL(specifier, parentUrl).href;
+  if (specifier.startsWith('.')) return resolvePath(specifier, parentUrl);
   if (!libraries.some((name) => specifier === name || specifier.startsWith(`${name}/`))) return specifier;
   let url = packageUrls.get(specifier);
   if (url === undefined) packageUrls.set(specifier, (url = import.meta.resolve(specifier)));
   return url;
+}
+
+/** A start resolves thousands of plain paths, which need no parser of URLs. */
+function resolvePath(specifier: string, parentUrl: string): string {
+  const [, dots, path] = /^(\.\/|(?:\.\.\/)+)(\w[\w/-]*\.[jt]s)$/u.exec(specifier) ?? [];
+  if (dots === undefined) return new URL(specifier, parentUrl).href;
+  let end = parentUrl.lastIndexOf('/');
+  for (let left = dots.length; left >= 3; left -= 3) end = parentUrl.lastIndexOf('/', end - 1);
+  return parentUrl.slice(0, end + 1) + path;
 }
 
 /** Compiles a module and all that it imports, and decides which of them Node must load. */
