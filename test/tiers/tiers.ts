@@ -11,7 +11,8 @@ export type Costs = Readonly<Record<string, number>>;
 
 /** The costs on record are those of one machine (docs/contributing.md), and so is this limit. */
 export const quickSecondsMax = 1;
-const unmeasuredLongSeconds = 30;
+/** A long file without a record is taken for costly, so that such files start first and spread evenly over the shares. */
+const unmeasuredLongSeconds = 240;
 
 /** `.ci/run` takes one of so many shares of the long files. */
 export const shareCount = 16;
