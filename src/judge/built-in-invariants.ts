@@ -34,6 +34,8 @@ type Restored = {
   removed?: { [key: string]: number };
   damaged: readonly string[];
   lost: readonly string[];
+  /** Present if the fault `restore` has replaced the whole disk. */
+  backup?: ValueMap;
 };
 
 /** Acknowledged records come back after a restart unless a declared disk fault hit them. */
@@ -57,7 +59,9 @@ function checkRestored(state: DiskState, promises: { [key: string]: Promised }, 
   let outcome: Outcome = keys.length === 0 ? irrelevant : satisfied;
   for (const key of keys) {
     const promise = promises[key]!;
-    const fault = restored.lost.includes(key) ? undefined : brokenPromise(key, promise, restored);
+    // After a restore, `lost` lacks a key whose removal was on the disk but not yet acknowledged.
+    const isHit = restored.backup !== undefined || restored.lost.includes(key);
+    const fault = isHit ? undefined : brokenPromise(key, promise, restored);
     if (fault === undefined) continue;
     outcome = violated(
       `${observation.node} lost the acknowledged record "${key}"`,
