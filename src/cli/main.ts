@@ -5,6 +5,7 @@
  * only when Orrery itself failed, with exit code 1.
  */
 import type { Command } from 'commander';
+import { diskErrorWords } from '../platform/system-words.ts';
 import { CommandRefused } from './command-refused.ts';
 import type { Engine } from './engine.ts';
 import { exitCodes } from './exit-codes.ts';
@@ -63,12 +64,12 @@ export function exitCodeOf(error: unknown, argv: readonly string[], terminal: Te
     return exitCodes.invalid;
   }
   // FolderRefused is known by its name, because importing it would load more modules for --help.
-  if (error instanceof CommandRefused || error.name === 'FolderRefused') {
-    terminal.words(`orrery: ${error.message}`);
-    endUsage(argv, `orrery: ${error.message}`, terminal);
-    return exitCodes.invalid;
-  }
-  return internalError(error, terminal);
+  const isRefusal = error instanceof CommandRefused || error.name === 'FolderRefused';
+  const reason = isRefusal ? error.message : diskErrorWords(error);
+  if (reason === undefined) return internalError(error, terminal);
+  terminal.words(`orrery: ${reason}`);
+  endUsage(argv, `orrery: ${reason}`, terminal);
+  return exitCodes.invalid;
 }
 
 function internalError(error: Error, terminal: Terminal): number {

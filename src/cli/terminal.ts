@@ -1,6 +1,8 @@
 /** The outputs of the command line: results on standard output, everything else on standard error. */
 import { EOL } from 'node:os';
 import { printableLines } from '../kernel/plain-words.ts';
+import { diskErrorWords } from '../platform/system-words.ts';
+import { exitCodes } from './exit-codes.ts';
 
 /** An interactive terminal. */
 export interface Screen {
@@ -39,7 +41,7 @@ export interface Terminal {
 export function processTerminal(): Terminal {
   const interruption = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) handleSignal(signal, () => interruption.abort());
-  for (const stream of [process.stdout, process.stderr]) stream.on('error', ignoreClosedOutput);
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', handleOutputError);
   return {
     result: (line) => void process.stdout.write(printableLines(line) + EOL),
     bytes: (pieces) => writePieces(pieces, interruption.signal),
@@ -93,10 +95,21 @@ async function writePieces(pieces: Iterable<Uint8Array>, interrupted: AbortSigna
   }
 }
 
+let isOutputLost = false;
+
 /**
  * The reader of the output may stop, as `head` does, and a terminal may be closed (EIO); later output is
- * lost, and the exit code stays that of the verb. Any other error of a stream is thrown.
+ * lost, and the exit code stays that of the verb. If the output is a file on a full disk, the verb finishes its
+ * work, and the command fails. Any other error of a stream is thrown.
  */
-function ignoreClosedOutput(error: NodeJS.ErrnoException): void {
-  if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;
+function handleOutputError(error: NodeJS.ErrnoException): void {
+  if (error.code === 'EPIPE' || error.code === 'EIO') return;
+  const reason = diskErrorWords(error);
+  if (reason === undefined) throw error;
+  if (isOutputLost) return;
+  isOutputLost = true;
+  process.stderr.write(`orrery: the output is incomplete: ${reason}${EOL}`);
+  process.once('exit', () => {
+    process.exitCode ||= exitCodes.invalid;
+  });
 }

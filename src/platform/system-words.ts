@@ -13,6 +13,7 @@ const wordsByCode: Readonly<Record<string, string>> = {
   EEXIST: 'something of that name exists already',
   ENAMETOOLONG: 'the name is too long',
   ELOOP: 'its symbolic links form a cycle',
+  EIO: 'the disk reports an error',
   EMFILE: 'too many files are open',
 };
 
@@ -39,4 +40,23 @@ export function orRefuseAs<Result>(Refused: Refusal, doing: string, path: string
     if (code === undefined || error instanceof Refused) throw error;
     throw new Refused(`cannot ${doing} ${path}: ${wordsByCode[code] ?? `the system says ${code}`}`, path, error);
   }
+}
+
+/** By SQLite's primary result code (https://www.sqlite.org/rescode.html). */
+const wordsBySqliteCode: Readonly<Record<number, string>> = {
+  8: 'it is read-only',
+  10: 'the disk is full, or reports an error',
+  13: 'no space is left on the disk',
+  14: 'its file cannot be opened',
+};
+
+/** One sentence about an error that a file or disk caused, also as the cause of another; undefined for any other error. */
+export function diskErrorWords(error: unknown): string | undefined {
+  if (!(error instanceof Error)) return undefined;
+  const { code = '', syscall, path, errcode }: NodeJS.ErrnoException & { errcode?: number } = error;
+  const ofDatabase = errcode === undefined ? undefined : wordsBySqliteCode[errcode & 0xff];
+  if (ofDatabase !== undefined) return `cannot write a database: ${ofDatabase}`;
+  const words = syscall === undefined ? undefined : wordsByCode[code];
+  if (words === undefined) return error.cause === error ? undefined : diskErrorWords(error.cause);
+  return path === undefined ? `cannot ${syscall}: ${words}` : `cannot use ${path}: ${words}`;
 }

@@ -3,10 +3,11 @@
  *
  * A file that exists is kept. Only package.json, which `npm install` has usually written before, gets the keys that it lacks.
  */
-import { existsSync, lstatSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative, resolve, sep } from 'node:path';
+import { existsSync, lstatSync, readFileSync, readdirSync } from 'node:fs';
+import { join, relative, resolve, sep } from 'node:path';
 import { assert } from '../../kernel/assert.ts';
 import { shellWord } from '../../kernel/plain-words.ts';
+import { createFile, replaceFile } from '../../platform/whole-file.ts';
 import { CommandRefused } from '../command-refused.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { installationFor, manifestFor, packageRoot } from './init-manifest.ts';
@@ -40,7 +41,7 @@ export function init(given: string, flags: InitFlags, { terminal }: Surroundings
     for (const [path, text] of files) outcomes.set(path, create(join(folder, path), text));
     const path = join(folder, 'package.json');
     outcomes.set('package.json', manifest.text === undefined ? 'kept' : existsSync(path) ? 'extended' : 'created');
-    if (manifest.text !== undefined) writeFileSync(path, manifest.text, { flag: existsSync(path) ? 'w' : 'wx' });
+    if (manifest.text !== undefined) replaceFile(path, manifest.text, { flush: true });
   } catch (error) {
     throw new CommandRefused(`The project cannot be written to ${given} (${(error as Error).message}). Name a writable folder.`);
   }
@@ -65,8 +66,7 @@ export function init(given: string, flags: InitFlags, { terminal }: Surroundings
 
 function create(path: string, text: string): Outcome {
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) return 'kept';
-  mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(path, text, { flag: 'wx' });
+  createFile(path, text);
   return 'created';
 }
 
