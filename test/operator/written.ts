@@ -24,7 +24,8 @@ export const isListed = (entries: Inventory['entries'], { role, kind, name }: Wr
 
 /** All that the folder of a live node holds. */
 export function writtenInFolder(folder: string, role: string): Written[] {
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => !entry.isDirectory())
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => !entry.isDirectory() && entry.name !== '.gitignore')
     .map(({ parentPath, name }) => relative(folder, join(parentPath, name)));
   using database = existsSync(join(folder, 'records.sqlite')) ? new DatabaseSync(join(folder, 'records.sqlite'), { readOnly: true }) : null;
   return [

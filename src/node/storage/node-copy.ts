@@ -6,6 +6,7 @@ import type { DatabaseSync } from 'node:sqlite';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Stored } from '../../kernel/recovery.ts';
+import { gitIgnoreName } from '../../platform/git-ignore.ts';
 import { orRefuseAs } from '../../platform/system-words.ts';
 import { identityFileName, openIdentity } from './identity.ts';
 import { beginJournal, countLives } from './journals.ts';
@@ -98,7 +99,9 @@ export async function replaceStorage(folder: string, { stored: { records, vault 
 }
 
 /** What a folder may have although no node has stored anything there. A container's key is mounted into it. */
-const harmless: ReadonlySet<string> = new Set([identityFileName, 'prepared.cbor', 'node.lock', lockFileName, 'lost+found']);
+const harmless: ReadonlySet<string> = new Set([
+  identityFileName, 'prepared.cbor', 'node.lock', lockFileName, gitIgnoreName, 'lost+found',
+]);
 
 /** Makes and locks a folder, and gives the function that unlocks it. Throws `NodeFolderRefused` unless it is free and empty. */
 export function lockEmptyFolder(folder: string): () => void {

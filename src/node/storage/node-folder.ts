@@ -10,6 +10,12 @@
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 
+/** What a node or peer stores in its folder (operator/inventory.yaml), as patterns of a .gitignore. */
+export const nodeFileNames: readonly string[] = [
+  'identity.pem*', 'records.sqlite*', 'vault', 'vault.new', 'journal', 'node.lock', 'run.lock', 'probe',
+  'prepared.cbor*', 'model.safetensors*', 'settings.json*', 'control.json*',
+];
+
 export interface NodeFolder {
   readonly path: string;
   /** The secret seed of the node's Ed25519 key, 32 bytes. */

@@ -7,11 +7,12 @@ import { dirname, join, resolve } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import { assert } from '../../kernel/assert.ts';
 import { limits } from '../../kernel/limits.ts';
+import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { openIdentity } from './identity.ts';
 import type { IdentityOptions } from './identity.ts';
 import { beginJournal, countLives } from './journals.ts';
 import { livingOwner, lockFileName, writeLock } from './lock.ts';
-import { withoutJournal } from './node-folder.ts';
+import { nodeFileNames, withoutJournal } from './node-folder.ts';
 import type { JournalWriter, NodeFolder } from './node-folder.ts';
 import { SqliteRecords } from './records.ts';
 import { NodeFolderInUse, NodeFolderRefused } from './refused.ts';
@@ -123,6 +124,7 @@ export function lockFolder(folder: string): () => void {
     guard.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE');
     // The process that wrote it has ended, or the lock would not have been free.
     rmSync(join(folder, lockFileName), { force: true });
+    keepFolderOutOfGit(folder, nodeFileNames);
     writeLock(folder);
     held.add(guard);
     return unlockOf(folder, guard);

@@ -29,7 +29,7 @@ describe('the folder of a node', () => {
     first.beginLife().append('first life');
     await first.records.save('key', 1, noBlob);
     first.close();
-    expect(readdirSync(path).sort()).toEqual(['identity.pem', 'journal', 'node.lock', 'records.sqlite']);
+    expect(readdirSync(path).sort()).toEqual(['.gitignore', 'identity.pem', 'journal', 'node.lock', 'records.sqlite']);
     const second = open(path);
     expect(second).toMatchObject({ lives: 1, secret });
     expect(second.records.restore(noBlob)).toEqual({ records: { key: 1 }, damaged: [] });
