@@ -59,7 +59,9 @@ const ownWords = {
 } as const;
 
 /** Which options apply to which formats. */
-const wordsOfFormats: readonly { what: string; formats: readonly OwnFormat[]; words: readonly (keyof typeof ownWords)[] }[] = [
+export const wordsOfFormats: readonly {
+  what: string; formats: readonly OwnFormat[]; words: readonly (keyof typeof ownWords)[];
+}[] = [
   { what: 'a CSV file', formats: ['csv'], words: ['categories', 'decimal'] },
   { what: 'a table or arrays', formats: ['csv', 'numpy', 'safetensors'], words: ['label', 'ignore', 'predict', 'targets', 'partitionBy'] },
   { what: 'arrays', formats: ['numpy', 'safetensors'], words: ['inputs', 'testLabel', 'channels'] },
@@ -154,12 +156,17 @@ export function notesOnData(words: DataWords, { files, gunzip }: Pick<PrepareInp
 
 /** Warns of an option that has no effect on this data set or partition. */
 export function tableAdvice(said: ReadingWords): readonly string[] {
-  const { dataset, partition, partitionBy } = said;
+  const { dataset } = said;
   for (const { what, formats, words } of wordsOfFormats) {
     const idle = words.find((word) => said[word] !== undefined);
     if (idle === undefined || formats.some((format) => format === ownName(dataset)?.format)) continue;
     return [`training.${idle} applies to ${what}, but training.dataset is ${dataset}: it changes nothing.`];
   }
+  return partitionAdvice(said);
+}
+
+/** Warns of a column of clients that is only left out of the features. */
+export function partitionAdvice({ partition, partitionBy }: ReadingWords): readonly string[] {
   if (partitionBy === undefined || partition === 'column') return [];
   return [`training.partition is ${partition}, so ${partitionBy} does not divide the samples: training.partition: column does that.`];
 }

@@ -16,6 +16,7 @@ import type { Property, Scorer } from '../kernel/properties.ts';
 import { acceptanceOf } from './acceptance.ts';
 import type { CheckpointDefinition } from './checkpoints.ts';
 import type { ProgramRequest } from '../kernel/programs.ts';
+import type { IdleKeys } from './idle-keys.ts';
 import type { Thief } from './thief.ts';
 
 const messageKindPattern = /^[A-Z][A-Za-z0-9]*$/u;
@@ -167,7 +168,9 @@ export interface SectionDefinition {
   readonly undeployable?: (section: ValueMap, counts: PrepareInput['counts']) => string | undefined;
   /** Why WebGPU cannot do the training of a prepared section, although it could train its `model`. */
   readonly whyNotAccelerated?: (prepared: ValueMap) => string | undefined;
-  /** Warnings about a valid section, one sentence each. */
+  /** The keys that have no effect beside certain other values. */
+  readonly idleKeys?: readonly IdleKeys[];
+  /** Other warnings about a valid section, one sentence each. One that begins with a key's path gets its line. */
   readonly advise?: (section: ValueMap, counts: PrepareInput['counts'], beside?: PrepareInput['beside']) => readonly string[];
 }
 

@@ -34,6 +34,7 @@ import type { SourceNode } from './source.ts';
 import { notesOnStoredRoles, storedRolesAt, unchangedOriginal } from './stored-roles.ts';
 import { switchedIn } from './switches.ts';
 import type { Variables } from './switches.ts';
+import { adviceOf, idleKeysOf, warningText } from './warnings.ts';
 import { recordingName } from '../simulator/recording.ts';
 import { programFileName } from '../kernel/programs.ts';
 import { isUnloaded, loadSystems, roleNamesIn } from './needed-systems.ts';
@@ -72,6 +73,8 @@ export type Loaded =
       readonly switched: readonly string[];
       /** Where a key is in the file, for problems that only show later. */
       readonly place: (path: KeyPath) => Pick<Problem, 'at' | 'path'>;
+      /** The written keys that have no effect. `notes` has a warning for each. */
+      readonly idleKeys: readonly Problem[];
       /** What the user should know although nothing is wrong, a sentence each. */
       readonly notes: readonly string[];
     }
@@ -133,6 +136,8 @@ async function loadAmong(
   const registry = vocabularyOf(available, [...available.own, ...Object.keys(scenario.nodes)]);
   const unknown = unknownKinds(scenario, registry, file, opened.root);
   if (unknown.problems.length > 0) return { kind: 'refused', problems: unknown.problems };
+  // The file of a stored run has every default written out.
+  const idleKeys = isStored ? [] : idleKeysOf(scenario, registry, resolution.root);
   return {
     kind: 'loaded',
     scenario,
@@ -142,9 +147,11 @@ async function loadAmong(
     words: plainValue(resolution.root) as ValueMap,
     switched: keys.map(({ path }) => path),
     place: (path) => placeOf(opened.root, path),
+    idleKeys,
     notes: [
       ...seedNotes(request.seed, scenario.seed), ...notesOnStoredRoles(scenario.roles, file),
-      ...adviceOf(scenario, registry), ...otherNames(registry), ...unknown.notes,
+      ...idleKeys.map(warningText), ...adviceOf(scenario, registry, resolution.root),
+      ...otherNames(registry), ...unknown.notes,
     ],
   };
 }
@@ -157,12 +164,6 @@ function withChanges(opened: Opened, changes: readonly Change[]): Opened {
     now = changed.kind === 'refused' ? { kind: 'refused', problems: [changed.problem] } : { kind: 'opened', root: changed.root };
   }
   return now;
-}
-
-/** What sections have to say about a scenario that is not wrong. */
-function adviceOf({ nodes, sections }: ResolvedScenario, registry: Registry): string[] {
-  const counts = Object.fromEntries(Object.entries(nodes).map(([role, indices]) => [role, indices.length]));
-  return Object.entries(sections).flatMap(([key, section]) => registry.sections.get(key)?.advise?.(section, counts, sections) ?? []);
 }
 
 /** What of a built-in role in use goes by another name, because the scenario's own roles have taken it. */

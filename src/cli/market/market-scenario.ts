@@ -34,10 +34,13 @@ export type LoadedMarket = { readonly loaded: Extract<Loaded, { kind: 'loaded' }
 const refused = (problems: readonly Problem[]): CommandRefused => new CommandRefused(problems.map(problemText).join('\n'));
 
 /** Throws `CommandRefused`. */
-export async function loadMarket(argument: string, { set }: MarketFlags, { engine }: Surroundings): Promise<LoadedMarket> {
+export async function loadMarket(
+  argument: string, { set }: MarketFlags, { engine, terminal }: Surroundings,
+): Promise<LoadedMarket> {
   const file = await scenarioFile(argument);
   const loaded = await loadScenario({ file, overrides: set, systems: (await engine()).systems });
   if (loaded.kind === 'refused') throw refused(loaded.problems);
+  for (const note of loaded.notes) terminal.words(note);
   const { sections } = loaded.scenario;
   const parameters = sections['ledger'] === undefined ? undefined : ledgerOptionsOf(sections).market;
   if (parameters === undefined) throw new CommandRefused(`${file} has no market: give it validators and \`ledger: { market: {} }\``);

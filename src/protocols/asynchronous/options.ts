@@ -13,6 +13,7 @@ import { learnerOptionsOf, learnerSection, learnerWords } from '../learner/optio
 import type { LearnerOptions } from '../learner/options.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
 import { aggregationAdvice, aggregationModules, aggregationWords, prepareAggregation, ruleOf } from '../training/aggregation.ts';
+import { idleRuleKeys } from '../training/idle-keys.ts';
 import { prepareStrategy, strategyAdvice, strategyModules, strategyWords } from '../training/strategy.ts';
 import type { StrategyOptions } from '../training/strategy.ts';
 
@@ -113,6 +114,7 @@ const sectionOver = (written: ReadonlyMap<string, Uint8Array>): SectionDefinitio
   about: 'What is trained without rounds: FedBuff, or a parameter server that applies each update as it comes.',
   role: 'async-worker',
   schema: AsynchronousWords,
+  idleKeys: idleRuleKeys,
   modules: (words) => [...strategyModules(words), ...aggregationModules(words)],
   prepare: (options, input) => prepare(options, input, ({ blob }) => written.get(blob)!),
   advise,

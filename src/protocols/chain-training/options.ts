@@ -7,7 +7,8 @@ import type { PrepareInput, SectionDefinition } from '../define.ts';
 import { jobBlocksMax } from '../ledger/jobs.ts';
 import { acceptedMax, roundsMax } from '../ledger/transactions.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
-import { learningAdvice, learningFiles, learningWords, notesOnData, prepareLearning, tableAdvice } from '../training/learning.ts';
+import { idleLearningKeys } from '../training/idle-keys.ts';
+import { learningAdvice, learningFiles, learningWords, notesOnData, partitionAdvice, prepareLearning } from '../training/learning.ts';
 import type { LearningOptions } from '../training/learning.ts';
 import { modelModules } from '../training/model.ts';
 
@@ -60,7 +61,8 @@ export const chainTrainingSection: SectionDefinition = {
   modules: (section) => modelModules(wordsOf(section)),
   notesOnFiles: (section, input) => notesOnData(wordsOf(section), input),
   prepare,
-  advise: (section) => [...learningAdvice(wordsOf(section)), ...tableAdvice(wordsOf(section))].map(renamed),
+  idleKeys: idleLearningKeys,
+  advise: (section) => [...learningAdvice(wordsOf(section)), ...partitionAdvice(wordsOf(section))].map(renamed),
 };
 
 export const chainTrainingOptionsOf = (config: ValueMap): ChainTrainingOptions => config[key] as unknown as ChainTrainingOptions;

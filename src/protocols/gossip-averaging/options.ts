@@ -10,6 +10,7 @@ import { learnerOptionsOf, learnerSection, learnerWords, lengthOf } from '../lea
 import type { LearnerOptions } from '../learner/options.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
 import { aggregationWords, ruleOf } from '../training/aggregation.ts';
+import { idleRuleKeys } from '../training/idle-keys.ts';
 import { degreeOf, neighboursMax } from './topology.ts';
 
 /** FLTrust and SignGuard judge the direction of an update, which a difference between two models does not have. */
@@ -75,6 +76,7 @@ export const gossipAveragingSection = learnerSection({
   about: 'How nodes train and average their models with a few neighbours.',
   role: 'gossip-learner',
   schema: Words,
+  idleKeys: idleRuleKeys,
   prepare,
   advise: ({ aggregate, byzantine }) => (aggregate !== 'mean' && byzantine === 0
     ? [`gossip-averaging.aggregate ${aggregate} assumes no Byzantine neighbours: set gossip-averaging.byzantine to the number to tolerate.`]

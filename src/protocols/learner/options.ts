@@ -13,7 +13,8 @@ import { compressionOf, compressionWords } from '../compression-options.ts';
 import { between, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
 import { described, withDefault } from '../quantities.ts';
-import { learningAdvice, learningFiles, learningWords, notesOnData, prepareLearning, tableAdvice } from '../training/learning.ts';
+import { idleLearningKeys } from '../training/idle-keys.ts';
+import { learningAdvice, learningFiles, learningWords, notesOnData, partitionAdvice, prepareLearning } from '../training/learning.ts';
 import type { LearningOptions } from '../training/learning.ts';
 import { modelModules } from '../training/model.ts';
 import { strategyWords } from '../training/strategy.ts';
@@ -61,6 +62,7 @@ interface LearnerSection<Words extends LearnerWords> {
   readonly schema: Schema.Codec<Words, unknown> & { readonly fields: object };
   /** Checks the section's own keys, and gives further or changed options. Throws `SectionRefused`. */
   readonly prepare?: (options: LearnerOptions<Words>, input: PrepareInput) => object;
+  readonly idleKeys?: SectionDefinition['idleKeys'];
   readonly advise?: (words: Words, counts: PrepareInput['counts']) => readonly string[];
   /** Modules beside the model's. */
   readonly modules?: (words: Words) => readonly string[];
@@ -87,9 +89,10 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
         throw error instanceof SectionRefused ? new SectionRefused(renamed(error.message), error.path) : error;
       }
     },
+    idleKeys: [...idleLearningKeys, ...(definition.idleKeys ?? [])],
     advise(section, counts) {
       const words = wordsOf(section);
-      return [...learningAdvice(words), ...tableAdvice(words), ...(definition.advise?.(words, counts) ?? [])].map(renamed);
+      return [...learningAdvice(words), ...partitionAdvice(words), ...(definition.advise?.(words, counts) ?? [])].map(renamed);
     },
   };
 }

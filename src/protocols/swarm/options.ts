@@ -11,6 +11,7 @@ import type { LearnerOptions } from '../learner/options.ts';
 import { groupSizeMax } from '../matchmaking/messages.ts';
 import { checkGroupSizes, matchmakingWords } from '../matchmaking/options.ts';
 import { BitsPerSecond, described, DurationUs, withDefault } from '../quantities.ts';
+import { idleRuleKeys } from '../training/idle-keys.ts';
 import { stepsFactorMax } from './rules.ts';
 
 const key = <S extends Schema.Top>(schema: S, fallback: S['Encoded'], about: string) => described(withDefault(schema, fallback), about);
@@ -52,6 +53,7 @@ export const swarmSection = learnerSection({
   about: 'What a swarm learns, and how its peers average it.',
   role: 'swarm-peer',
   schema: Words,
+  idleKeys: idleRuleKeys,
   prepare(options) {
     const { method, compression, learners: { count: peers } } = options;
     if (peers > groupSizeMax) throw new SectionRefused(`has ${peers} peers, and its one group can have at most ${groupSizeMax}`, []);

@@ -163,20 +163,13 @@ export function refuseUnservable(words: AggregationWords, workers: number): void
   if (refusal !== undefined) throw new SectionRefused(refusal, ['byzantine']);
 }
 
-/** The rule or step that reads each optional key. */
-const readers = {
-  bucketSize: 'bucketing', dncFilter: 'dnc', dncCoordinates: 'dnc', dncIterations: 'dnc', trustedWorker: 'monna', rootSamples: 'fltrust',
-  aggregateOptions: 'file',
-} as const;
 const blindToByzantine: ReadonlySet<string> = new Set(['fltrust', 'signguard', 'average', 'file', 'bucketing']);
 
 /** Warnings about settings that may not do what the user expects. */
 export function aggregationAdvice(words: AggregationWords & { readonly quorum: number }, workers: number): string[] {
   const rule = ruleOf(words);
   const used: readonly string[] = [rule.name, ...[words.preAggregate ?? []].flat()];
-  const advice = Object.entries(readers)
-    .filter(([word, reader]) => word in words && !used.includes(reader))
-    .map(([word, reader]) => `training.${word} changes nothing: only ${reader === 'file' ? 'a rule of your own' : reader} reads it.`);
+  const advice: string[] = [];
   if (rule.name === 'mean') return advice;
   if (rule.byzantine === 0 && !used.every((name) => blindToByzantine.has(name))) {
     advice.push(`training.aggregate ${words.aggregate} assumes no Byzantine workers: set training.byzantine to the number to tolerate.`);

@@ -22,7 +22,7 @@ import type { DataOptions } from '../data-options.ts';
 import { modelFor, ModelWord } from './model.ts';
 import { modelOfTrainer } from './trainer.ts';
 
-export { notesOnData, tableAdvice } from '../data-options.ts';
+export { notesOnData, partitionAdvice, tableAdvice } from '../data-options.ts';
 
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const about = (text: string) => ({ description: text });

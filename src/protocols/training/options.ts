@@ -21,7 +21,8 @@ import { aggregationAdvice, aggregationModules, aggregationWords, prepareAggrega
 import { prepareCompression } from './compression.ts';
 import type { CompressionOptions } from './compression.ts';
 import { earlyStoppingWords, refuseEndless } from './early-stopping.ts';
-import { learningAdvice, learningFiles, learningWords, notesOnData, prepareLearning, tableAdvice } from './learning.ts';
+import { idleTrainingKeys } from './idle-keys.ts';
+import { learningAdvice, learningFiles, learningWords, notesOnData, partitionAdvice, prepareLearning } from './learning.ts';
 import type { LearningOptions } from './learning.ts';
 import { participationFiles, participationWords, prepareParticipation, workersPerRound } from './participation.ts';
 import type { ParticipationOptions } from './participation.ts';
@@ -155,11 +156,12 @@ export const trainingSection: SectionDefinition = {
   notesOnFiles: (section, input) => [...notesOnData(section as unknown as Words, input), ...notesOnResume(section, input)],
   program: (section) => trainerProgram(section as unknown as Words),
   prepare: (section, input) => withResumed(prepareTraining(section, input), input),
+  idleKeys: idleTrainingKeys,
   advise: (section, counts) => {
     const words = section as unknown as Words;
     const perRound = workersPerRound(words, counts['worker'] ?? 0);
     const ofRule = aggregationAdvice(words, perRound);
-    return [...learningAdvice(words), ...tableAdvice(words), ...strategyAdvice(words), ...ofRule, ...privateAdvice(words)];
+    return [...learningAdvice(words), ...partitionAdvice(words), ...strategyAdvice(words), ...ofRule, ...privateAdvice(words)];
   },
   switches: { MOCK_DP: ['privacy', 'mock'] },
   whyNotAccelerated: ({ privacy }) =>

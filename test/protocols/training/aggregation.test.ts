@@ -112,11 +112,6 @@ it.each([
   expect(refusalOf(words, workers)?.message).toContain(message);
 });
 
-it('a word that the rule does not read is pointed out', () => {
-  expect(adviceFor({ aggregate: 'fltrust', rootSamples: 5, bucketSize: 3 }))
-    .toEqual(['training.bucketSize changes nothing: only bucketing reads it.']);
-});
-
 it('FLTrust gets a root data set, and as many steps as a worker', () => {
   expect(prepare({ aggregate: 'fltrust', model: 'softmax' })['aggregate']).toMatchObject({ root: { samples: 100, localEpochs: 4 } });
 });

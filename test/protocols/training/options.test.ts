@@ -112,8 +112,6 @@ describe('the section training', () => {
     expect(advice({ model: 'cnn', rate: 0.1 })).toContainEqual(expect.stringContaining('training.rate 0.1 with momentum 0.9'));
     expect(advice({ model: 'cnn' })).toEqual([]);
     expect(advice({ model: 'mlp' })).toEqual([]);
-    const idle = 'training.label applies to a table or arrays, but training.dataset is digits: it changes nothing.';
-    expect(advice({ label: 'species' })).toEqual([idle]);
     expect(advice({ label: 'species', dataset: 'csv:my pets/größe (2).csv' })).toEqual([]);
   });
 
