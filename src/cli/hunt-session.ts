@@ -28,6 +28,7 @@ import { IntentTally } from '../host/intent.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import type { HuntResults, PasteLines } from '../report/hunt/results.ts';
 import { dataFoldersOf } from '../scenario/data/data-folders.ts';
+import { TimeLeft } from './time-left.ts';
 
 /** The result of a hunt, which may be partial, or the end of one that did not begin. */
 export type HuntEnd =
@@ -121,6 +122,7 @@ function earlyEndMessages({ interrupted, timeIsUp, plan, tallies }: HuntResults)
 
 export class HuntProgressWriter {
   readonly #lines: PacedLines;
+  readonly #timeLeft = new TimeLeft();
 
   constructor(terminal: Terminal, quiet: boolean) {
     this.#lines = new PacedLines(terminal, quiet);
@@ -128,12 +130,15 @@ export class HuntProgressWriter {
 
   /** Shows the progress of a hunt, unless a line was shown less than a second ago. */
   readonly show = (progress: HuntProgress): void => {
-    this.#lines.show(() => huntProgressLine(progress), progress.done === progress.all && progress.repeated === progress.repeats);
+    const secondsLeft = this.#timeLeft.update(progress);
+    const isLast = progress.done === progress.all && progress.repeated === progress.repeats;
+    this.#lines.show(() => huntProgressLine(progress, secondsLeft), isLast);
   };
 }
 
 /** `370 of 1000 runs · 12 cached · 9.8 runs/s · 6.2 virtual hours · 2 fail, 1 lost · about 65 s left` */
-export function huntProgressLine({ done, all, known, repeated, repeats, failed, virtualUs, wallSeconds }: HuntProgress): string {
+export function huntProgressLine(progress: HuntProgress, secondsLeft?: number): string {
+  const { done, all, known, repeated, repeats, failed, virtualUs, wallSeconds } = progress;
   const made = done - known;
   const parts = [`${done} of ${all} runs`];
   if (known > 0) parts.push(`${known} cached`);
@@ -142,7 +147,7 @@ export function huntProgressLine({ done, all, known, repeated, repeats, failed, 
     if (repeats === 0) parts.push(`${pace.toFixed(pace < 10 ? 2 : 0)} runs/s`);
     parts.push(`${(virtualUs / microsPerSecond / 3_600).toFixed(1)} virtual hours`);
     parts.push(failureWords(failed));
-    if (done < all && repeats === 0) parts.push(`about ${Math.ceil((all - done) / pace)} s left`);
+    if (secondsLeft !== undefined && repeats === 0) parts.push(`about ${secondsLeft} s left`);
   }
   if (repeats > 0) parts.push(`${repeated} of ${repeats} repeated`);
   return parts.join(' · ');

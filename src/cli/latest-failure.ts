@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { shellWord } from '../kernel/plain-words.ts';
 import { huntFailure } from '../report/hunt/latest-failure.ts';
 import type { HuntFailure } from '../report/hunt/latest-failure.ts';
+import { followLink } from '../run/folder/links.ts';
 import { latestPath, runFiles } from '../run/folder/place.ts';
 import { parseVerdictFile } from '../run/folder/verdict-file.ts';
 import { onlyScenario, scenarioFile } from './scenario-names.ts';
@@ -16,7 +17,7 @@ export function failureArguments({ file, seed, set }: HuntFailure): string {
 }
 
 function latestRunFailed(): boolean {
-  const path = join(latestPath('.'), runFiles.verdict);
+  const path = join(followLink(latestPath('.')), runFiles.verdict);
   if (!existsSync(path)) return false;
   const parsed = parseVerdictFile(readFileSync(path, 'utf8'));
   return !('verdict' in parsed) || !['pass', 'interrupted'].includes(parsed.verdict.verdict);
@@ -29,11 +30,14 @@ function latestRunFailed(): boolean {
 export async function subjectOf<Flags extends Pick<RunFlags, 'seed' | 'set' | 'quiet'>>(
   verb: 'shrink' | 'why' | 'replay', argument: string | undefined, flags: Flags, terminal: Terminal,
 ): Promise<readonly [run: string, flags: Flags]> {
-  if (argument !== undefined) return [argument === 'latest' || existsSync(argument) ? argument : await scenarioFile(argument, true), flags];
+  if (argument !== undefined) {
+    const isPath = argument === 'latest' || existsSync(followLink(argument));
+    return [isPath ? argument : await scenarioFile(argument, true), flags];
+  }
   if (flags.seed !== undefined || flags.set.length > 0) return [await onlyScenario(verb, terminal), flags];
   const failure = huntFailure();
   if (failure === undefined) return ['latest', flags];
-  const takesRun = verb === 'replay' ? existsSync(latestPath('.')) : latestRunFailed();
+  const takesRun = verb === 'replay' ? existsSync(followLink(latestPath('.'))) : latestRunFailed();
   const start = takesRun
     ? `Using the latest run. For the failure of the latest hunt: npx orrery ${verb}`
     : 'Using the failure of the latest hunt:';

@@ -24,6 +24,7 @@ import type { StudyFlags } from './surroundings.ts';
 import type { Terminal } from './terminal.ts';
 import { dataFoldersOf } from '../scenario/data/data-folders.ts';
 import { problemText } from '../scenario/problems.ts';
+import { TimeLeft } from './time-left.ts';
 
 /** The result of a study: its summary, or the reason why there is none. */
 export type Ended =
@@ -130,6 +131,7 @@ function parseSeeds(text: string): string | number | readonly number[] {
 
 export class StudyProgressWriter {
   readonly #lines: PacedLines;
+  readonly #timeLeft = new TimeLeft();
 
   constructor(terminal: Terminal, quiet: boolean) {
     this.#lines = new PacedLines(terminal, quiet);
@@ -137,12 +139,13 @@ export class StudyProgressWriter {
 
   /** Shows the progress of a study, unless a line was shown less than a second ago. */
   readonly show = (progress: StudyProgress): void => {
-    this.#lines.show(() => studyProgressLine(progress), progress.done === progress.all);
+    const secondsLeft = this.#timeLeft.update(progress);
+    this.#lines.show(() => studyProgressLine(progress, secondsLeft), progress.done === progress.all);
   };
 }
 
 /** `37 of 140 runs · 12 cached · 1 failed · 1.9 runs/s · about 54 s left` */
-export function studyProgressLine({ done, all, known, failed, wallSeconds }: StudyProgress): string {
+export function studyProgressLine({ done, all, known, failed, wallSeconds }: StudyProgress, secondsLeft?: number): string {
   const made = done - known;
   const parts = [`${done} of ${all} runs`];
   if (known > 0) parts.push(`${known} cached`);
@@ -150,7 +153,7 @@ export function studyProgressLine({ done, all, known, failed, wallSeconds }: Stu
   if (made > 0 && wallSeconds > 0) {
     const pace = made / wallSeconds;
     parts.push(`${pace.toFixed(pace < 10 ? 2 : 0)} runs/s`);
-    if (done < all) parts.push(`about ${Math.ceil((all - done) / pace)} s left`);
+    if (secondsLeft !== undefined) parts.push(`about ${secondsLeft} s left`);
   }
   return parts.join(' · ');
 }

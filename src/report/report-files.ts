@@ -1,14 +1,16 @@
 /**
  * Writes reports to files: report.html of a run folder, its charts as SVG, its numbers as CSV.
  *
- * Each file is written under a temporary name and renamed, so that it is complete or does not exist. Errors
- * in reading or writing throw `FolderRefused`.
+ * Each file is complete or does not exist, and replaces only a file of its kind. Errors in reading or writing
+ * throw `FolderRefused`.
  */
-import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { join } from 'node:path';
 import type { SystemDefinition } from '../actors/system.ts';
+import type { Table } from '../kernel/table.ts';
+import { writeOwnFiles } from '../platform/own-files.ts';
+import type { OwnFile } from '../platform/own-files.ts';
 import { runFiles } from '../run/folder/place.ts';
-import { orRefuse } from '../platform/refused.ts';
+import { replaceFile } from '../platform/whole-file.ts';
 import type { ReadingWatch } from '../run/folder/trace-files.ts';
 import { loadSystems } from '../scenario/needed-systems.ts';
 import { createRegistry } from '../scenario/registry.ts';
@@ -16,6 +18,7 @@ import type { Registry } from '../scenario/registry.ts';
 import { drawSvg } from './chart.ts';
 import { tableFileNames } from './figure.ts';
 import type { PageChart } from './figure.ts';
+import { chartKind, pageKind, tableKind } from './file-kinds.ts';
 import { nodeMetricsFile } from './node-metrics-words.ts';
 import { chartsOf, readRunMaterial, runReportOf } from './run-report.ts';
 import type { RunMaterial } from './run-report.ts';
@@ -24,7 +27,7 @@ import { alignedLines, csvOf } from './table.ts';
 /** Writes report.html into a folder that was just written, and gives the lines for the run's summary. Throws `FolderRefused`. */
 export async function writeRunReport(folder: string, registry: Registry): Promise<readonly string[]> {
   const material = readRunMaterial(folder, { registry, verifies: false, isBeingWritten: true });
-  writeWhole(join(folder, runFiles.report), await runReportOf(material));
+  replaceFile(join(folder, runFiles.report), await runReportOf(material));
   const shown = material.tables.listings.filter(({ isInSummary }) => isInSummary === true);
   return shown.flatMap(({ title, table }) => [`${title}:`, ...alignedLines(table).map((line) => `  ${line}`)]);
 }
@@ -46,19 +49,12 @@ export interface ReportRequest {
 export async function reportOnFolder({ folder, systems, out, svgFolder, csvFolder, onRead }: ReportRequest): Promise<string[]> {
   const material = await readFinishedRun(folder, systems, 'any', onRead);
   const page = out ?? join(folder, runFiles.report);
-  writeWhole(page, await runReportOf(material));
-  const written = [page];
-  if (svgFolder === undefined && csvFolder === undefined) return written;
+  const files: OwnFile[] = [{ path: page, kind: pageKind, content: await runReportOf(material) }];
+  if (svgFolder === undefined && csvFolder === undefined) return writeOwnFiles(...files);
   const charts = Object.values(await chartsOf(material)).flat();
-  if (svgFolder !== undefined) written.push(...(await writeDrawings(charts, svgFolder)));
-  if (csvFolder === undefined) return written;
-  written.push(...writeNumbers(charts, csvFolder));
-  for (const metrics of material.tables.nodeMetrics) {
-    const path = join(csvFolder, nodeMetricsFile(metrics));
-    writeWhole(path, csvOf(metrics.latestTable()));
-    written.push(path);
-  }
-  return written;
+  if (svgFolder !== undefined) files.push(...(await chartFiles(charts, svgFolder)));
+  if (csvFolder !== undefined) files.push(...tableFiles(charts, material, csvFolder));
+  return writeOwnFiles(...files);
 }
 
 /**
@@ -78,37 +74,23 @@ export async function readFinishedRun(
   return readRunMaterial(folder, { registry, verifies: true, acceptPartial: wanted === 'any', ...watch });
 }
 
-async function writeDrawings(charts: readonly PageChart[], folder: string): Promise<string[]> {
-  const paths: string[] = [];
+async function chartFiles(charts: readonly PageChart[], folder: string): Promise<OwnFile[]> {
+  const files: OwnFile[] = [];
   for (const { name, specification, tables } of charts) {
-    const path = join(folder, `${name}.svg`);
-    writeWhole(path, `${await drawSvg(specification, tables)}\n`);
-    paths.push(path);
+    const content = `${await drawSvg(specification, tables)}\n`;
+    files.push({ path: join(folder, `${name}.svg`), kind: chartKind, content });
   }
-  return paths;
+  return files;
 }
 
-function writeNumbers(charts: readonly PageChart[], folder: string): string[] {
-  return charts.flatMap((chart) =>
-    [...tableFileNames(chart)].map(([table, file]) => {
-      const path = join(folder, file);
-      writeWhole(path, csvOf(chart.tables[table]!));
-      return path;
-    }),
-  );
-}
+/** A table is recognised by this many first columns. Later ones depend on what the run has recorded. */
+const fixedColumns = 4;
 
-/** Writes a file completely or not at all, and makes its folder. Throws `FolderRefused`. */
-export function writeWhole(path: string, text: string): void {
-  const beside = `${path}.${process.pid}.tmp`;
-  orRefuse('make', dirname(path), () => mkdirSync(dirname(resolve(path)), { recursive: true }));
-  try {
-    orRefuse('write', path, () => {
-      writeFileSync(beside, text);
-      renameSync(beside, path);
-    });
-  } catch (error) {
-    rmSync(beside, { force: true });
-    throw error;
-  }
+function tableFiles(charts: readonly PageChart[], material: RunMaterial, folder: string): OwnFile[] {
+  const fileOf = (name: string, table: Table): OwnFile =>
+    ({ path: join(folder, name), kind: tableKind(table.columns.slice(0, fixedColumns)), content: csvOf(table) });
+  return [
+    ...charts.flatMap((chart) => [...tableFileNames(chart)].map(([table, name]) => fileOf(name, chart.tables[table]!))),
+    ...material.tables.nodeMetrics.map((metrics) => fileOf(nodeMetricsFile(metrics), metrics.latestTable())),
+  ];
 }

@@ -46,15 +46,25 @@ export function breakingRecorder(recorder: RunRecorder, { event, onBreak }: Brea
 export async function openInspector(port: number): Promise<() => void> {
   const inspector = await import('node:inspector');
   if (inspector.url() !== undefined) {
-    inspector.waitForDebugger();
+    withoutSignalHandlers(inspector.waitForDebugger);
     return () => {};
   }
-  inspector.open(port, '127.0.0.1', false);
-  if (inspector.url() === undefined) throw new Error(`the port ${port} of 127.0.0.1 is taken`);
-  // Waiting blocks this thread, so no SIGINT handler could run. Without handlers, Ctrl-C ends the process at once.
-  const handlers = process.listeners('SIGINT') as NodeJS.SignalsListener[];
-  process.removeAllListeners('SIGINT');
-  inspector.waitForDebugger();
-  for (const handler of handlers) process.on('SIGINT', handler);
+  withoutSignalHandlers(() => {
+    inspector.open(port, '127.0.0.1', false);
+    if (inspector.url() === undefined) throw new Error(`the port ${port} of 127.0.0.1 is taken`);
+    inspector.waitForDebugger();
+  });
   return () => inspector.close();
+}
+
+/** Waiting blocks this thread, so no handler could run. Without handlers, a signal ends the process at once. */
+function withoutSignalHandlers(wait: () => void): void {
+  const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+  const handlers = signals.flatMap((signal) => process.listeners(signal).map((handler) => ({ signal, handler })));
+  for (const { signal, handler } of handlers) process.off(signal, handler);
+  try {
+    wait();
+  } finally {
+    for (const { signal, handler } of handlers) process.on(signal, handler);
+  }
 }

@@ -87,7 +87,7 @@ describe('the progress of a hunt', () => {
   } as const;
 
   it('has pace, virtual hours, failures by class and the time that is left', () => {
-    expect(huntProgressLine(progress))
+    expect(huntProgressLine(progress, 63))
       .toBe('370 of 1000 runs · 12 cached · 10 runs/s · 6.2 virtual hours · 2 fail, 1 lost · about 63 s left');
     expect(huntProgressLine({ ...progress, done: 12, failed: new Map() })).toBe('12 of 1000 runs · 12 cached');
     expect(huntProgressLine({ ...progress, done: 1_000, failed: new Map(), repeated: 3, repeats: 9 }))

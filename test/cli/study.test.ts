@@ -83,6 +83,6 @@ describe('orrery study', () => {
 
 it('progress is a line that says how long it still takes', () => {
   const progress = { done: 37, all: 140, known: 12, failed: 1, wallSeconds: 12.5 };
-  expect(studyProgressLine(progress)).toBe('37 of 140 runs · 12 cached · 1 failed · 2.00 runs/s · about 52 s left');
+  expect(studyProgressLine(progress, 52)).toBe('37 of 140 runs · 12 cached · 1 failed · 2.00 runs/s · about 52 s left');
   expect(studyProgressLine({ ...progress, done: 0, known: 0, failed: 0 })).toBe('0 of 140 runs');
 });

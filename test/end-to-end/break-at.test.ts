@@ -54,8 +54,8 @@ interface Answer {
   readonly result?: { readonly result?: { readonly value?: unknown } };
 }
 
-/** A replay that waits for the debugger which is attached to it. */
-async function replayedUnderDebugger(event: number) {
+/** A replay that waits for a debugger. */
+async function waitingReplay(event: number) {
   const folder = temporaryFolder();
   expect((await orrery(['run', ring, '--quiet', '--out', 'run'], { folder })).exitCode).toBe(0);
   const port = await freePort();
@@ -66,8 +66,20 @@ async function replayedUnderDebugger(event: number) {
       if (text.includes('Debugger listening')) listening();
     });
   });
+  return { child, port, result };
+}
+
+async function replayedUnderDebugger(event: number) {
+  const { port, result } = await waitingReplay(event);
   return { inspector: await Debugger.attach(port), result };
 }
+
+test.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)('%s ends the wait for a debugger', async (signal) => {
+  const { child, result } = await waitingReplay(5);
+  child.kill(signal);
+  await result;
+  expect(child.signalCode).toBe(signal);
+});
 
 test('a replay stops in the debugger before its event, with node and input in sight, and goes on to its verdict', async () => {
   const { inspector, result } = await replayedUnderDebugger(100);

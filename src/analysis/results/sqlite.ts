@@ -63,16 +63,19 @@ export function openDatabase(path: string): DatabaseSync {
   }
 }
 
+const tableCount = (database: DatabaseSync): number =>
+  Number(database.prepare('SELECT count(*) AS tables FROM sqlite_schema').get()!['tables']);
+
 function prepareTable(database: DatabaseSync, path: string): void {
+  // This check comes first, because a change of the journal mode writes to the file.
+  if (tableCount(database) > 0 && pragmaOf(database, 'application_id') !== applicationId) {
+    throw new LedgerRefused(`${path} is another application's database; it stays as it is`);
+  }
   database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; BEGIN IMMEDIATE');
   try {
     const version = pragmaOf(database, 'user_version');
-    const application = pragmaOf(database, 'application_id');
-    const tables = Number(Object.values(database.prepare('SELECT count(*) FROM sqlite_schema').get()!)[0]);
-    if (tables === 0) {
+    if (tableCount(database) === 0) {
       database.exec(`${table} ${additions.join('')} PRAGMA application_id = ${applicationId}; PRAGMA user_version = ${ledgerVersion}`);
-    } else if (application !== applicationId) {
-      throw new LedgerRefused(`${path} is another application's database; it stays as it is`);
     } else if (version >= 1 && version < ledgerVersion) {
       database.exec(`${additions.slice(version - 1).join('')} PRAGMA user_version = ${ledgerVersion}`);
     } else if (version !== ledgerVersion) {
@@ -80,7 +83,7 @@ function prepareTable(database: DatabaseSync, path: string): void {
     }
     database.exec('COMMIT');
   } catch (error) {
-    database.exec('ROLLBACK');
+    if (database.isTransaction) database.exec('ROLLBACK'); // A full disk ends the transaction by itself.
     throw error;
   }
 }

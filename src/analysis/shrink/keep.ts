@@ -4,14 +4,17 @@
  * A file goes into scenarios/found only at the user's request. Its name is the violated property plus a few digits of a digest of
  * the trace, so that two failures of one property do not collide.
  */
-import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { failsTheSameWay } from '../../judge/failure-shape.ts';
 import { toHex } from '../../kernel/bytes.ts';
+import { keepEarlierContent, refuseForeignFile } from '../../platform/own-files.ts';
+import type { FileKind } from '../../platform/own-files.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { loadScenario, withRolesSeenFrom } from '../../scenario/load.ts';
 import { sha256Node } from '../../platform/sha256.ts';
+import { replaceFile } from '../../platform/whole-file.ts';
 import { TrialRunner, trialEnd } from '../../run/trial.ts';
 import type { OpenedRun } from './failing-run.ts';
 import type { Shrunk } from './shrink.ts';
@@ -25,6 +28,9 @@ export const foundFolder = join('scenarios', 'found');
 /** Points to scenario.schema.json, relative to that folder. The schema covers only the built-in roles. */
 const schemaLine = '# yaml-language-server: $schema=../../scenario.schema.json\n';
 
+/** A shrunk scenario begins with the comment of `storyOf`, which may be wrapped anywhere. */
+export const shrunkKind: FileKind = { name: 'shrunk scenario', head: /^#[^]*by[\s#]+`orrery[\s#]+shrink`/u };
+
 export interface KeepRequest {
   readonly shrunk: Shrunk;
   readonly run: OpenedRun;
@@ -32,12 +38,15 @@ export interface KeepRequest {
   /** The file to write; undefined to write into `foundFolder`. */
   readonly file: string | undefined;
   readonly systems: readonly SystemDefinition[];
+  /** Receives the place of an earlier file with other content, which the user may have edited. */
+  readonly onKept?: (sentence: string) => void;
 }
 
 /** Writes the file and gives its path. Throws `FolderRefused` where it cannot be written, or does not fail as it should. */
-export async function keepShrunk({ shrunk, run, origin, file, systems }: KeepRequest): Promise<string> {
+export async function keepShrunk({ shrunk, run, origin, file, systems, onKept }: KeepRequest): Promise<string> {
   const wanted = file ?? join(foundFolder, `${slugOf(shrunk)}-${digestOf(shrunk)}.yaml`);
   const path = shrunk.cut !== null && (await isFinished(wanted)) ? wanted.replace(/(\.ya?ml)?$/u, '.unfinished$1') : wanted;
+  refuseForeignFile(path, shrunkKind);
   const scenario = withRolesSeenFrom(withStory(shrunk), run.file, dirname(path), run.files);
   const fitsSchema = file === undefined && Object.keys(scenario.roles).length === 0;
   const text = `${fitsSchema ? schemaLine : ''}${tell(scenario, run.registry, storyOf(shrunk, origin, path))}`;
@@ -46,13 +55,16 @@ export async function keepShrunk({ shrunk, run, origin, file, systems }: KeepReq
     await mkdir(dirname(path), { recursive: true });
     await writeFile(temporary, text);
     await refuseAnother(temporary, { shrunk, run, systems });
-    await rename(temporary, path);
+    await rm(temporary);
   } catch (error) {
     // A file that does not run as it should is left for the user to examine; the message names it.
     if (!(error instanceof Error && 'syscall' in error)) throw error;
     await rm(temporary, { force: true });
     throw new FolderRefused(`cannot write ${path}: ${error.message}`, path, error);
   }
+  const kept = keepEarlierContent(path, text);
+  if (kept !== undefined) onKept?.(kept);
+  replaceFile(path, text);
   return path;
 }
 

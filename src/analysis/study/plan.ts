@@ -4,7 +4,7 @@
  * The scenario is resolved again for every cell and seed, since seeds decide what selectors draw; so a path that names nothing, or
  * an invalid combination, is reported with its location in the study file and before anything was computed. Nothing is run here.
  */
-import { dirname, join, resolve } from 'node:path';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import type { RunKey } from '../results/entry.ts';
 import { cellText, cellsOf } from './grid.ts';
@@ -105,7 +105,8 @@ class Planner {
   constructor(study: StudyFile, request: PlanRequest) {
     this.#study = study;
     this.#request = request;
-    this.#scenarioFile = join(dirname(request.file), study.words.scenario);
+    const { scenario } = study.words;
+    this.#scenarioFile = isAbsolute(scenario) ? scenario : join(dirname(request.file), scenario);
     this.#cells = cellsOf(study.axes);
     const smallSet = request.grid === 'small' ? changesOf(nodeAt(study.root, ['small', 'set'])) : [];
     this.#changes = [...changesOf(nodeAt(study.root, ['set'])), ...smallSet];

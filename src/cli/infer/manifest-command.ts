@@ -1,11 +1,8 @@
 /** `orrery manifest`: writes the file from which a live node starts that has neither the model's folder nor a hub. */
-import { writeFileSync } from 'node:fs';
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { precisions } from '../../ml/transformer/shape.ts';
 import type { Precision } from '../../ml/transformer/shape.ts';
-import { orRefuseAs } from '../../platform/system-words.ts';
-import { CommandRefused } from '../command-refused.ts';
 import { examples } from '../examples.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Surroundings } from '../surroundings.ts';
@@ -29,13 +26,16 @@ export function addManifest(program: Command, { terminal }: Surroundings, end: (
 }
 
 async function writeManifest(model: string, { precision, out }: ManifestFlags, terminal: Terminal): Promise<number> {
-  const [{ withModelErrors }, { packModel }] = await Promise.all([
+  const [{ withModelErrors }, { packModel }, { refuseForeignFile, writeOwnFiles }] = await Promise.all([
     import('./local-model.ts'), import('../../scenario/language-models/model-data-file.ts'),
+    import('../../platform/own-files.ts'),
   ]);
+  const kind = { name: 'manifest', head: /^[^]eshape[^]*keyValueHeads/u }; // The first keys of its CBOR.
+  refuseForeignFile(out, kind);
   return withModelErrors(terminal, async () => {
     const { environment, interrupted: signal, words: tell } = terminal;
     const file = await packModel(model, precision, { environment, signal, tell }, false);
-    orRefuseAs(CommandRefused, 'write', out, () => writeFileSync(out, file));
+    writeOwnFiles({ path: out, kind, content: file });
     terminal.result(`manifest=${out} bytes=${file.length}`);
     return exitCodes.pass;
   });

@@ -1,5 +1,5 @@
 /** `orrery peer …`: sends one operation to the running peer, and prints its result. */
-import { createReadStream, writeFileSync } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import type { Command } from 'commander';
 import { printable, printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { clientOf } from '../../peer/client.ts';
@@ -9,7 +9,10 @@ import { OperationRefused } from '../../peer/refused.ts';
 import type { RefusalKind } from '../../peer/refused.ts';
 import { bodyBytesMax } from '../../peer/routes.ts';
 import type { Json } from '../../peer/routes.ts';
+import { keepEarlierContent, refuseForeignFile } from '../../platform/own-files.ts';
+import type { FileKind } from '../../platform/own-files.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { replaceFile } from '../../platform/whole-file.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Terminal } from '../terminal.ts';
 import type { PeerFlags } from './commands.ts';
@@ -66,7 +69,7 @@ export function operate(operation: string, command: Command, terminal: Terminal)
     const { out, json } = flags;
     for (const field of fileFields.filter((name) => name in result)) {
       const bytes = Buffer.from(result[field] as string, 'base64');
-      if (out !== undefined) orRefuse('write', out, () => writeFileSync(out, bytes));
+      if (out !== undefined) save(out, field, bytes, terminal);
       if (json !== true) result[field] = `${bytes.length} bytes, ${out === undefined ? 'which --out FILE saves' : `written to ${out}`}`;
       else if (out !== undefined) delete result[field];
     }
@@ -121,4 +124,16 @@ function jsonOf(text: string, name: string): unknown {
   } catch {
     throw new OperationRefused('invalid', `--${name} is not JSON: write it like [0.5, -1]`);
   }
+}
+
+const modelKind: FileKind = { name: 'model', head: /^[^]{8}\{.*"orrery":/u };
+const bundleKind: FileKind = { name: 'bundle', head: /^[^]{257}ustar/u };
+
+function save(path: string, field: string, bytes: Uint8Array, terminal: Terminal): void {
+  const isBundle = field === 'tar';
+  refuseForeignFile(path, isBundle ? bundleKind : modelKind);
+  // A received archive cannot be told from one of the user.
+  const kept = isBundle ? keepEarlierContent(path, bytes) : undefined;
+  if (kept !== undefined) terminal.words(kept);
+  replaceFile(path, bytes);
 }

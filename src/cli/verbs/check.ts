@@ -8,7 +8,8 @@
  */
 import { wholeExploration } from '../../checker/exploration.ts';
 import { grouped, printableJson } from '../../kernel/plain-words.ts';
-import { writeFolder } from '../../report/study/files.ts';
+import { refuseForeignFolder, writeFolder } from '../../report/study/files.ts';
+import type { ResultsKind } from '../../report/study/files.ts';
 import { checkLine, checkReport } from '../../analysis/check/check-text.ts';
 import { invalidCheck, summarizeCheck } from '../../analysis/check/check-summary.ts';
 import type { CheckSummary } from '../../analysis/check/check-summary.ts';
@@ -16,10 +17,21 @@ import { conductCheck } from '../../analysis/check/conduct.ts';
 import type { CheckProgress, CheckRequest } from '../../analysis/check/conduct.ts';
 import { filesOfCheck } from '../../analysis/check/counterexample-files.ts';
 import { loadModel, valuesText } from '../../analysis/check/load-model.ts';
+import { jsonKind } from '../../report/file-kinds.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { orShippedExample } from '../scenario-names.ts';
 import type { CheckFlags, Surroundings } from '../surroundings.ts';
 import type { Terminal } from '../terminal.ts';
+
+const checkResults: ResultsKind = {
+  what: 'a check',
+  folders: /^counterexamples(?:\/|$)/u,
+  files: [
+    [/^check\.json$/u, jsonKind('summary', 'model', 'order', 'unique')],
+    [/^counterexamples\/[^/]+\/path\.txt$/u, { name: 'path', head: /^How "/u }],
+    [/^counterexamples\/[^/]+\/scenario\.yaml$/u, { name: 'scenario', head: /\bnodes"?:/u }],
+  ],
+};
 
 /** Checks the model of a file and returns the exit code. */
 export async function checkModel(named: string, flags: CheckFlags, { terminal }: Surroundings): Promise<number> {
@@ -29,6 +41,7 @@ export async function checkModel(named: string, flags: CheckFlags, { terminal }:
     for (const message of messages) terminal.words(message);
     return endCheck(invalidCheck(model, request, messages), flags, terminal);
   };
+  if (flags.out !== undefined) refuseForeignFolder(flags.out, checkResults);
   const loaded = await loadModel(file, flags.set);
   if (loaded.kind === 'refused') return endInvalid(loaded.name, loaded.messages);
   const { model, values } = loaded;
@@ -43,7 +56,7 @@ export async function checkModel(named: string, flags: CheckFlags, { terminal }:
   const summary = summarizeCheck(loaded, request, conducted, of);
   if (flags.out !== undefined) {
     const { files, notes } = filesOfCheck(summary, model, conducted.check, flags.out, of);
-    writeFolder(flags.out, files, { what: 'a check', names: /^(?:check\.json|counterexamples)$/u });
+    writeFolder(flags.out, files, checkResults);
     for (const note of notes) terminal.words(note);
     if (flags.quiet !== true) terminal.words(`The results are in ${flags.out}.`);
   }

@@ -4,14 +4,13 @@
  * The findings are results and go to standard output. The exit code is 2 when a required part is missing; a
  * data folder is needed only for scenarios that name its data sets.
  */
-import { writeFile } from 'node:fs/promises';
 import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
 import { worldKinds } from '../../kernel/world-kinds.ts';
+import { writeOwnFiles } from '../../platform/own-files.ts';
 import { createRegistry } from '../../scenario/registry.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import { scenarioJsonSchemaText } from '../../scenario/json-schema.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
-import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { DoctorFlags, Surroundings } from '../surroundings.ts';
 import { checkMachine } from './machine-checks.ts';
@@ -22,7 +21,7 @@ export async function doctor(flags: DoctorFlags, { terminal, engine }: Surroundi
     const registry = createRegistry(await loadSystems((await engine()).systems));
     if (flags.properties === true) for (const line of vocabularyLines(registry)) terminal.result(line);
     if (flags.schema === true) terminal.result(scenarioJsonSchemaText(registry).trimEnd());
-    if (typeof flags.schema === 'string') await writeSchema(flags.schema, registry);
+    if (typeof flags.schema === 'string') writeSchema(flags.schema, registry);
     return exitCodes.pass;
   }
   const checks = await checkMachine(terminal.environment);
@@ -30,14 +29,9 @@ export async function doctor(flags: DoctorFlags, { terminal, engine }: Surroundi
   return checks.some(({ state }) => state === 'missing') ? exitCodes.invalid : exitCodes.pass;
 }
 
-async function writeSchema(file: string, registry: Registry): Promise<void> {
-  try {
-    await writeFile(file, scenarioJsonSchemaText(registry));
-  } catch (error) {
-    const code = (error as NodeJS.ErrnoException).code;
-    if (code === undefined) throw error;
-    throw new CommandRefused(`cannot write ${file}: ${code}`);
-  }
+function writeSchema(path: string, registry: Registry): void {
+  const kind = { name: 'schema', head: /"title": "Orrery scenario"/u };
+  writeOwnFiles({ path, kind, content: scenarioJsonSchemaText(registry) });
 }
 
 /** All words that are valid under `expect` and `at`, and all sections, one line each. */

@@ -11,7 +11,7 @@ import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import type { RoleDefinition } from '../../actors/define.ts';
 import { counted, printableJson } from '../../kernel/plain-words.ts';
-import { writeCoverage } from '../../report/hunt/coverage-files.ts';
+import { refuseForeignCoverage, writeCoverage } from '../../report/hunt/coverage-files.ts';
 import { enoughKilled, mutantJson, mutantLastLine, mutantLines } from '../../report/hunt/mutants.ts';
 import type { MutantReport } from '../../report/hunt/mutants.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
@@ -35,6 +35,7 @@ const intervalMs = 1_000;
 
 /** Tests the mutants of one role. */
 export async function huntMutants(files: readonly string[], flags: HuntFlags, { terminal, engine }: Surroundings): Promise<number> {
+  if (flags.coverage !== undefined) refuseForeignCoverage(flags.coverage);
   const systems = await loadSystems((await engine()).systems);
   const dataFolder = dataFoldersOf(terminal.environment);
   const variables = terminal.environment;

@@ -9,7 +9,7 @@
 import { dirname, resolve } from 'node:path';
 import { printableJson } from '../../kernel/plain-words.ts';
 import { FolderRefused } from '../../platform/refused.ts';
-import { writeCoverage } from '../../report/hunt/coverage-files.ts';
+import { refuseForeignCoverage, writeCoverage } from '../../report/hunt/coverage-files.ts';
 import { huntFiles, huntResultsKind } from '../../report/hunt/files.ts';
 import { storeHuntFailure } from '../../report/hunt/latest-failure.ts';
 import { defaultLedger, huntSummaryOf, storeRecentHunt } from '../../report/hunt/recent.ts';
@@ -29,6 +29,7 @@ import type { Terminal } from '../terminal.ts';
 export async function hunt(files: readonly string[], flags: HuntFlags, { terminal, engine }: Surroundings): Promise<number> {
   const { systems } = await engine();
   if (flags.out !== undefined) refuseForeignFolder(flags.out, huntResultsKind);
+  if (flags.coverage !== undefined) refuseForeignCoverage(flags.coverage);
   let ledger: Ledger | undefined;
   try {
     ledger = await Ledger.open(flags.ledger);

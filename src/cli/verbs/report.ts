@@ -5,9 +5,10 @@
  * trace, is refused with exit code 2, and then nothing is written.
  */
 import { existsSync } from 'node:fs';
+import { writeOwnFiles } from '../../platform/own-files.ts';
+import { pageKind } from '../../report/file-kinds.ts';
 import { huntFailure } from '../../report/hunt/latest-failure.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
-import { latestPath } from '../../run/folder/place.ts';
 import type { ReportFlags, Surroundings } from '../surroundings.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -22,7 +23,7 @@ const comparisonFile = 'comparison.html';
 
 /** The latest run. If there is none, the failure of the latest hunt is run to make one. */
 async function defaultRun({ terminal, engine }: Surroundings): Promise<string> {
-  const failure = existsSync(latestPath('.')) ? undefined : huntFailure();
+  const failure = existsSync(namedRun('latest')) ? undefined : huntFailure();
   if (failure !== undefined) {
     terminal.words(`Using the failure of the latest hunt: ${failureArguments(failure)}`);
     const { runScenario } = await import('./run.ts');
@@ -51,7 +52,7 @@ export async function report(runs: readonly string[], flags: ReportFlags, { term
       sides.push({ folder, material: await files.readFinishedRun(folder, systems, 'whole', onRead) });
     }
     const out = flags.out ?? comparisonFile;
-    files.writeWhole(out, await comparisonOf(sides[0]!, sides[1]!));
+    writeOwnFiles({ path: out, kind: pageKind, content: await comparisonOf(sides[0]!, sides[1]!) });
     terminal.result(out);
     return exitCodes.pass;
   }

@@ -16,12 +16,13 @@ import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { openFailingRun } from '../../analysis/shrink/failing-run.ts';
 import type { OpenedRun } from '../../analysis/shrink/failing-run.ts';
-import { keepShrunk } from '../../analysis/shrink/keep.ts';
+import { keepShrunk, shrunkKind } from '../../analysis/shrink/keep.ts';
 import { removalWords } from '../../analysis/shrink/removals.ts';
 import { shrinkScenario } from '../../analysis/shrink/shrink.ts';
 import type { ScenarioSize, Shrunk } from '../../analysis/shrink/shrink.ts';
 import type { Origin } from '../../analysis/shrink/story.ts';
 import { ShrinkingCut } from '../../analysis/shrink/trials.ts';
+import { refuseForeignFile } from '../../platform/own-files.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { CommandRefused } from '../command-refused.ts';
 import type { Engine } from '../engine.ts';
@@ -56,6 +57,7 @@ export async function shrink(run: string, flags: ShrinkFlags, { terminal, engine
   if (flags.keep === true && flags.out !== undefined) {
     throw new CommandRefused('--keep and --out both choose the output file: use only one of them');
   }
+  if (flags.out !== undefined) refuseForeignFile(flags.out, shrunkKind);
   const fromMs = terminal.nowMs();
   const loaded = await engine();
   const opened = await openFailingRun({
@@ -110,6 +112,7 @@ async function shrinkOpened(run: OpenedRun, origin: Origin, asked: ShrinkRequest
     shrunk: result, run, origin,
     file: flags.keep === true ? undefined : (flags.out ?? run.shrunkFile),
     systems: engine.systems,
+    onKept: asked.terminal.words,
   });
   return endShrunk(result, file, asked);
 }

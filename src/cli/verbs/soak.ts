@@ -1,12 +1,13 @@
 /** `orrery soak`: runs a soak or opens a stored one, writes its verdict and report, and prints the verdict. */
 import { randomInt } from 'node:crypto';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { counted, printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import { JournalRefused } from '../../node/storage/refused.ts';
-import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { FolderRefused } from '../../platform/refused.ts';
+import { replaceFile } from '../../platform/whole-file.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { runSoak } from '../../run/soak/run-soak.ts';
 import type { SoakRequest } from '../../run/soak/run-soak.ts';
@@ -60,7 +61,7 @@ async function judge(folder: string, { json }: SoakFlags, systems: Asked['system
   ]);
   const judged = await judgeSoak(folder, systems, dataFoldersOf(terminal.environment));
   const { verdict } = judged;
-  const write = (name: string, text: string): void => orRefuse('write', join(folder, name), () => writeFileSync(join(folder, name), text));
+  const write = (name: string, text: string): void => replaceFile(join(folder, name), text);
   write(soakFiles.verdict, `${JSON.stringify(verdict, null, 2)}\n`);
   write(soakFiles.report, await soakReport(judged));
   if (json !== true) {

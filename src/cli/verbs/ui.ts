@@ -6,7 +6,6 @@
  */
 import { existsSync } from 'node:fs';
 import { namedRun } from '../../run/folder/named-run.ts';
-import { latestPath } from '../../run/folder/place.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
 import { Explorer } from '../../server/explorer/explorer.ts';
@@ -51,7 +50,7 @@ export async function explore(run: string, { set, port }: UiFlags, { terminal, e
 
 /** Opens the run that the page shows first, and describes it. */
 async function openFirst(explorer: Explorer, run: string): Promise<string> {
-  const latest = latestPath('.');
+  const latest = namedRun('latest');
   const growing = run === 'latest' ? explorer.openGrowing() : undefined;
   if (growing === undefined && run === 'latest' && !existsSync(latest)) {
     explorer.openNothing('There is no run yet: start a scenario.');

@@ -28,8 +28,11 @@ import { faultWords } from '../../faults/naming.ts';
 import { counted, printableJson } from '../../kernel/plain-words.ts';
 import { withTimerNames } from '../../kernel/timer-names.ts';
 import { startBackendOnNode } from '../../platform/backend.ts';
+import { writeOwnFiles } from '../../platform/own-files.ts';
+import type { OwnFile } from '../../platform/own-files.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { SectionRefused } from '../../protocols/define.ts';
+import { chartKind, jsonKind } from '../../report/file-kinds.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
 import { againLine } from '../../run/folder/open.ts';
 import { TrialRunner } from '../../run/trial.ts';
@@ -204,18 +207,16 @@ export async function writePictures(
 ): Promise<string[]> {
   if (svg === undefined && out === undefined) return [];
   const { drawInevitable, drawWhy } = await import('../../report/why-charts.ts');
-  const { writeWhole } = await import('../../report/report-files.ts');
-  const written: string[] = [];
-  const write = (path: string, text: string): void => {
-    writeWhole(path, `${text}\n`);
-    written.push(path);
-  };
+  const chartFile = (path: string, text: string): OwnFile => ({ path, kind: chartKind, content: `${text}\n` });
   const picture = await drawWhy(explanation.cut, scenario.faults);
-  if (svg !== undefined) write(svg, picture);
-  if (out === undefined) return written;
-  write(join(out, 'why.svg'), picture);
+  const files = svg === undefined ? [] : [chartFile(svg, picture)];
+  if (out === undefined) return writeOwnFiles(...files);
   const graph = { ...whyGraph(explanation, { scenario: scenario.name }), certainty: certainty ?? null };
-  write(join(out, 'why.json'), JSON.stringify(graph, undefined, 2));
-  if (certainty !== undefined) write(join(out, 'inevitable.svg'), await drawInevitable(certainty));
-  return written;
+  files.push(chartFile(join(out, 'why.svg'), picture), {
+    path: join(out, 'why.json'),
+    kind: jsonKind('explanation', 'scenario', 'verdict', 'ancestors'),
+    content: `${JSON.stringify(graph, undefined, 2)}\n`,
+  });
+  if (certainty !== undefined) files.push(chartFile(join(out, 'inevitable.svg'), await drawInevitable(certainty)));
+  return writeOwnFiles(...files);
 }

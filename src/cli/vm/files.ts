@@ -1,8 +1,8 @@
 /** The files of `orrery vm`. Their first bytes tell their kind; their names do not. */
 import { createHash } from 'node:crypto';
-import { closeSync, existsSync, mkdirSync, openSync, readSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { closeSync, existsSync, openSync, readSync, statSync } from 'node:fs';
 import { orRefuse } from '../../platform/refused.ts';
+import { replaceFile as replaceWholeFile } from '../../platform/whole-file.ts';
 import { assemble } from '../../protocols/vm/assembler.ts';
 import type { Place } from '../../protocols/vm/assembler.ts';
 import { bytecodeVersion, decodeProgram, isBytecode } from '../../protocols/vm/bytecode.ts';
@@ -86,10 +86,5 @@ export function checkReplaceable(kind: keyof typeof kinds, file: string): void {
 
 export function replaceFile(kind: keyof typeof kinds, file: string, bytes: Uint8Array): void {
   checkReplaceable(kind, file);
-  const unfinished = `${file}.${process.pid}.unfinished`;
-  orRefuse('write', file, () => {
-    mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(unfinished, bytes);
-    renameSync(unfinished, file);
-  });
+  replaceWholeFile(file, bytes);
 }

@@ -1,20 +1,28 @@
 /** Writes the two files of `hunt --coverage`: all data as JSON, and the same as a table of plain text beside it. */
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
 import type { RoleTally } from '../../host/intent.ts';
-import { orRefuse } from '../../platform/refused.ts';
+import { refuseForeignFile, writeOwnFiles } from '../../platform/own-files.ts';
+import type { FileKind } from '../../platform/own-files.ts';
 import { coverageJson, coverageTable } from './coverage.ts';
+
+// Both files are blank after a hunt without runs.
+const dataKind: FileKind = { name: 'coverage file', head: /^\{\s+".+": \{\s+"states": \{\s+"taken"|^\{\}\s*$/u };
+const textKind: FileKind = { name: 'coverage table', head: /^coverage of .+: states \d+ of |^\s*$/u };
+
+/** Throws `FolderRefused` before a hunt if `writeCoverage` would do so after it. */
+export function refuseForeignCoverage(path: string): void {
+  refuseForeignFile(path, dataKind);
+  refuseForeignFile(tablePathOf(path), textKind);
+}
 
 /**
  * Writes both files; `path` ends in .json, and the table in .txt. Throws `FolderRefused` where that is not
  * possible.
  */
 export function writeCoverage(path: string, coverage: readonly RoleTally[]): void {
-  orRefuse('write', path, () => {
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, `${JSON.stringify(coverageJson(coverage), null, 2)}\n`);
-    writeFileSync(tablePathOf(path), coverageTable(coverage));
-  });
+  writeOwnFiles(
+    { path, kind: dataKind, content: `${JSON.stringify(coverageJson(coverage), null, 2)}\n` },
+    { path: tablePathOf(path), kind: textKind, content: coverageTable(coverage) },
+  );
 }
 
 /** The path of the table for a coverage file. */

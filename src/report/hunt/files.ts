@@ -5,11 +5,19 @@ import type { Files, ResultsKind } from '../study/files.ts';
 import { csvOf } from '../table.ts';
 import { tableOf } from '../../kernel/table.ts';
 import type { Cell } from '../../kernel/table.ts';
+import { jsonKind, tableKind } from '../file-kinds.ts';
 import { huntJson } from './results.ts';
 import type { HuntResults } from './results.ts';
 
 /** The folder of a hunt. */
-export const huntResultsKind: ResultsKind = { what: 'a hunt', names: /^(?:hunt\.json|failures\.csv|runs\.csv)$/u };
+export const huntResultsKind: ResultsKind = {
+  what: 'a hunt',
+  files: [
+    [/^hunt\.json$/u, jsonKind('summary', 'hunt', 'seeds')],
+    [/^failures\.csv$/u, tableKind(['scenario', 'class', 'property', 'shape'])],
+    [/^runs\.csv$/u, tableKind(['scenario', 'seed', 'verdict', 'shape'])],
+  ],
+};
 
 const failureColumns = ['scenario', 'class', 'property', 'shape', 'runs', 'first-seed', 'message', 'replay', 'shrink'];
 const runColumns = [

@@ -1,50 +1,83 @@
 /**
- * Writes the folder of a study's or hunt's results.
+ * Writes the folder with the results of a study, a hunt or a check.
  *
  * The files are written to a temporary folder and moved when all of them are complete; they replace an
  * earlier result. A folder with any other content is refused and stays unchanged.
  */
 import { lstatSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
+import { isReplaceable } from '../../platform/own-files.ts';
+import type { FileKind } from '../../platform/own-files.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { draftOf } from '../../platform/whole-file.ts';
+import { chartKind, pageKind, tableKind } from '../file-kinds.ts';
 
 /** File names relative to the folder, with their contents. */
 export type Files = ReadonlyMap<string, string>;
 
-/** The kind of results in a folder: its name for messages, and the permitted file names. */
+/** The kind of results in a folder. Names are relative to it, with `/` as separator. */
 export interface ResultsKind {
+  /** For messages, such as `a study`. */
   readonly what: string;
-  readonly names: RegExp;
+  readonly folders?: RegExp;
+  readonly files: readonly (readonly [names: RegExp, kind: FileKind])[];
 }
 
-const studyNames = /^(?:(?:table|runs|small|sensitivity)\.csv|study\.html|study\.resolved\.yaml|index\.md|charts|[a-z0-9.-]+\.svg)$/u;
-const studyResults: ResultsKind = { what: 'a study', names: studyNames };
+const studyResults: ResultsKind = {
+  what: 'a study',
+  folders: /^charts$/u,
+  files: [
+    [/^(?:table|small)\.csv$/u, tableKind(['measure', 'unit', 'n', 'mean'])],
+    [/^runs\.csv$/u, tableKind(['seed', 'verdict', 'trace'])],
+    [/^sensitivity\.csv$/u, tableKind(['measure', 'factor', 'index'])],
+    [/^study\.html$/u, pageKind],
+    [/^study\.resolved\.yaml$/u, { name: 'study', head: /^# .*Orrery/u }],
+    [/^index\.md$/u, { name: 'page', head: /^# [^]*\[table\.csv\]\(table\.csv\)[^]*orrery study /u }],
+    [/^(?:charts\/)?[^/]+\.svg$/u, chartKind],
+  ],
+};
 
-/** Refuses a path that is not a folder, or a folder with files that no study (or hunt) wrote. Throws `FolderRefused`. */
-export function refuseForeignFolder(path: string, { what, names }: ResultsKind = studyResults): void {
-  const found = orRefuse('look at', path, () => lstatSync(path, { throwIfNoEntry: false }));
+/** The name of the first entry below `root` that is no result of this kind. */
+function foreignIn(root: string, kind: ResultsKind, prefix = ''): string | undefined {
+  for (const entry of readdirSync(join(root, prefix), { withFileTypes: true })) {
+    const name = `${prefix}${entry.name}`;
+    if (entry.isDirectory() && kind.folders?.test(name) === true) {
+      const below = foreignIn(root, kind, `${name}/`);
+      if (below !== undefined) return below;
+    } else if (!kind.files.some(([names, file]) => names.test(name) && isReplaceable(join(root, name), file))) {
+      return name;
+    }
+  }
+  return undefined;
+}
+
+/** Refuses a path that is not a folder, or a folder with anything but results of this kind. Throws `FolderRefused`. */
+export function refuseForeignFolder(path: string, kind: ResultsKind = studyResults): void {
+  const found = orRefuse('look at', path, () => lstatSync(resolve(path), { throwIfNoEntry: false }));
   if (found === undefined) return;
   if (!found.isDirectory()) throw new FolderRefused(`${path} exists and is not a folder; it stays as it is`, path);
-  const foreign = orRefuse('read', path, () => readdirSync(path)).find((name) => !names.test(name));
-  if (foreign !== undefined) throw new FolderRefused(`${path} holds ${foreign}, which is no part of ${what}; it stays as it is`, path);
+  const foreign = orRefuse('read', path, () => foreignIn(path, kind));
+  if (foreign === undefined) return;
+  throw new FolderRefused(`${path} holds ${foreign}, which is no part of ${kind.what}; it stays as it is`, path);
 }
 
 /** Writes a folder completely, or not at all. Throws `FolderRefused`. */
 export function writeFolder(path: string, files: Files, kind: ResultsKind = studyResults): void {
   refuseForeignFolder(path, kind);
-  const temporary = `${path}.${process.pid}.tmp`;
+  const folder = resolve(path); // Without a final slash, which would put the draft inside.
+  const draft = draftOf(folder);
   orRefuse('write', path, () => {
-    rmSync(temporary, { recursive: true, force: true });
+    rmSync(draft, { recursive: true, force: true });
     try {
       for (const [name, content] of files) {
-        const file = join(temporary, name);
+        const file = join(draft, name);
         mkdirSync(dirname(file), { recursive: true });
         writeFileSync(file, content);
       }
-      rmSync(path, { recursive: true, force: true });
-      renameSync(temporary, path);
+      rmSync(folder, { recursive: true, force: true });
+      renameSync(draft, folder);
     } finally {
-      rmSync(temporary, { recursive: true, force: true });
+      rmSync(draft, { recursive: true, force: true });
     }
   });
 }

@@ -1,16 +1,14 @@
 /** A gallery: the results of several studies in a folder that is kept under version control. */
-import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { orRefuse } from '../../platform/refused.ts';
 import type { StudySummary } from '../../analysis/study/summary.ts';
+import { writeOwnFiles } from '../../platform/own-files.ts';
+import type { FileKind } from '../../platform/own-files.ts';
+
+const indexKind: FileKind = { name: 'page of a gallery', head: /^# Gallery of studies[^]*npx orrery study /u };
 
 /** Writes the first page of a gallery. `command` makes the whole gallery again. Throws `FolderRefused`. */
 export function writeGalleryIndex(folder: string, studies: readonly StudySummary[], command: string): void {
-  const path = join(folder, 'index.md');
-  orRefuse('write', path, () => {
-    mkdirSync(folder, { recursive: true });
-    writeFileSync(path, galleryIndex(studies, command));
-  });
+  writeOwnFiles({ path: join(folder, 'index.md'), kind: indexKind, content: galleryIndex(studies, command) });
 }
 
 function galleryIndex(studies: readonly StudySummary[], command: string): string {

@@ -1,8 +1,9 @@
 /** Writes checkpoints into the folder of a run. Each is renamed into place when complete, so a killed run leaves no partial checkpoint. */
-import { mkdirSync, readdirSync, renameSync, rmdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, renameSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { BatchFile } from '../../platform/batch-file.ts';
 import { orRefuse } from '../../platform/refused.ts';
+import { replaceFile } from '../../platform/whole-file.ts';
 import { checkpointFile, checkpointsFolder } from '../../protocols/checkpoints.ts';
 import type { StoredCheckpoint } from '../../protocols/checkpoints.ts';
 import { runFiles } from './place.ts';
@@ -17,7 +18,7 @@ export function writeCheckpointFiles(run: string, { round, pieces, modelFile }: 
       writePieces(next, pieces);
       renameSync(next, join(folder, checkpointFile));
     }
-    if (stays) writeFileSync(join(ofRound, runFiles.model), modelFile);
+    if (stays) replaceFile(join(ofRound, runFiles.model), modelFile);
     else if (readdirSync(all).length === 0) rmdirSync(all);
   });
 }

@@ -4,10 +4,11 @@ import { resolve } from 'node:path';
 import { isOfOtherMachine } from '../../node/storage/lock.ts';
 import { latestPath, recoverKilled } from './place.ts';
 import { FolderRefused } from '../../platform/refused.ts';
+import { followLink } from './links.ts';
 
 /** The path of what the user names: a run folder, a file, or `latest`. A killed run at that path is recovered, so that it can be read. */
 export function namedRun(run: string): string {
-  const path = run === 'latest' ? latestPath('.') : run;
+  const path = followLink(run === 'latest' ? latestPath('.') : run);
   const written = `${resolve(path)}.tmp`;
   // Readers leave alone a run that may still be in progress on another machine.
   if (statSync(written, { throwIfNoEntry: false })?.isDirectory() !== true || isOfOtherMachine(written)) return path;

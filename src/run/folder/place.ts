@@ -5,22 +5,24 @@
  * run at DIR is decided in succession.ts. Only a folder that holds nothing but a run's own files is ever replaced, moved or removed:
  * `--out` may name another folder by mistake.
  */
-import {
-  existsSync, lstatSync, mkdirSync, readdirSync, readlinkSync, renameSync, rmSync, rmdirSync, symlinkSync, writeFileSync,
-} from 'node:fs';
+import { existsSync, lstatSync, mkdirSync, readdirSync, readlinkSync, renameSync, rmSync, rmdirSync, writeFileSync } from 'node:fs';
 import type { Stats } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { livingOwner, lockFileName, writeLock } from '../../node/storage/lock.ts';
 import { againFrom, finishKilled } from './killed.ts';
 import { rolesFolder } from '../../scenario/stored-roles.ts';
 import { nextProgress } from './progress-file.ts';
 import { replaceVerdict } from './replace-verdict.ts';
-import { fateOf, isRepeatablePart, leadsToLiveRun, livePaths, mayGiveWay, placeBeside, storedVerdict } from './succession.ts';
+import {
+  discard, fateOf, fateOfFolder, isRepeatablePart, leadsToLiveRun, livePaths, mayGiveWay, placeBeside, storedVerdict,
+} from './succession.ts';
 import type { Fate, StoredVerdict } from './succession.ts';
 import { traceFileNames } from './trace-files.ts';
 import { checkpointFile, checkpointsFolder } from '../../protocols/checkpoints.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { answersFolder } from '../../platform/programs/kept-answers.ts';
+import { isDraft } from '../../platform/whole-file.ts';
+import { linkTo } from './links.ts';
 
 /** The files of a run folder; anything else in a folder means that it is not ours. */
 export const runFiles = Object.freeze({
@@ -65,10 +67,9 @@ const ownNames = new Set<string>([
   ...Object.values(traceFileNames).flatMap(({ records, segments }) => [records, segments]),
 ]);
 
-/** A run folder contains at least one of these. `data` or `report.html` is not enough, since other projects have them too. */
-const tellingNames = new Set<string>([
-  runFiles.scenario, runFiles.verdict, runFiles.journal, lockFileName, traceFileNames.trace.records,
-]);
+/** A run folder contains at least one of these. `data` or `trace` is not enough, since other projects have them too. */
+const tellingNames = new Set<string>([runFiles.scenario, runFiles.verdict, lockFileName]);
+const remnantNames = [runFiles.journal, traceFileNames.trace.records];
 
 /** Folders with these names count as ours only next to a resolved scenario or a lock file; their contents are not checked. */
 const folderNames = new Set<string>([checkpointsFolder, answersFolder, rolesFolder, dataFolder]);
@@ -119,12 +120,17 @@ function look(path: string): Stats | undefined {
 const isLinkToLiveRun = (path: string): boolean =>
   look(path)?.isSymbolicLink() === true && leadsToLiveRun(path, orRefuse('read', path, () => readlinkSync(path)));
 
+/** Whether a name is that of a run's file which a killed command was replacing. */
+const isOwnDraft = (name: string): boolean => isDraft(name) && ownNames.has(name.split('.').slice(0, -2).join('.'));
+
 /** Something in a folder that is not part of a run. */
 function foreignIn(path: string): string | undefined {
-  const names = orRefuse('read', path, () => readdirSync(path));
+  const names = orRefuse('read', path, () => readdirSync(path)).filter((name) => !isOwnDraft(name));
   const isOurs = names.includes(runFiles.scenario) || names.includes(lockFileName);
+  // Earlier releases removed a run under these names, so a kill may have left a part of it.
+  const isRemnant = /\.(?:old|tmp)$/u.test(path) && remnantNames.some((name) => names.includes(name));
   return names.find((name) => !ownNames.has(name) || (!isOurs && folderNames.has(name))) ??
-    (names.some((name) => tellingNames.has(name)) ? undefined : names[0]);
+    (isRemnant || names.some((name) => tellingNames.has(name)) ? undefined : names[0]);
 }
 
 /** A message if something other than a run folder is at the path; otherwise undefined. */
@@ -210,7 +216,7 @@ export class RunPlace {
 
   /** Removes what was written; an earlier run stays as it was. */
   leave(): void {
-    if (this.#isOurs) rmSync(this.temporaryPath, { recursive: true, force: true });
+    if (this.#isOurs) discard(this.temporaryPath);
     this.#removeParents();
   }
 
@@ -230,7 +236,7 @@ export class RunPlace {
 /** Moves a finished run to its path, and replaces, moves or keeps the run that is already there. */
 function putInPlace(from: string, path: string): Settled {
   if (foreignAt(path) !== undefined) return putBeside(from, path, 'foreign');
-  const fate = fateOf(storedVerdict(path), storedVerdict(from));
+  const fate = fateOfFolder(path, from);
   if (fate === 'stays') return putBeside(from, path, fate);
   const stands = look(path);
   // The live run that a link leads to has a folder of its own, and the link only named the newest.
@@ -240,7 +246,7 @@ function putInPlace(from: string, path: string): Settled {
   const old = isFree ? `${path}.old` : `${path}.${process.pid}.old`;
   const aside = isKept ? placeOfEarlier(path, fate) : old;
   orRefuse('replace', path, () => {
-    rmSync(old, { recursive: true, force: true });
+    discard(old);
     if (stands !== undefined) renameSync(path, aside);
     try {
       renameSync(from, path);
@@ -250,7 +256,7 @@ function putInPlace(from: string, path: string): Settled {
     }
     // Unlock only after the rename, or another run could have claimed the folder.
     rmSync(join(path, lockFileName), { force: true });
-    rmSync(old, { recursive: true, force: true });
+    discard(old);
   });
   if (!isKept) return { path, fate: 'replaced' };
   if (fate === 'before') markReplaceable(aside);
@@ -376,16 +382,5 @@ function renamedOnto(from: string, to: string): boolean {
       if (['ENOTEMPTY', 'EEXIST'].includes(String((error as NodeJS.ErrnoException).code))) return false;
       throw error;
     }
-  });
-}
-
-/** Points a symbolic link at a folder atomically, so that it never dangles in between. */
-function linkTo(folder: string, link: string): void {
-  const next = `${link}.${process.pid}.tmp`;
-  orRefuse('link', link, () => {
-    mkdirSync(dirname(link), { recursive: true });
-    rmSync(next, { force: true });
-    symlinkSync(relative(dirname(resolve(link)), folder), next, 'dir');
-    renameSync(next, link);
   });
 }

@@ -4,9 +4,10 @@
  * A simulated run can be reproduced from its scenario and seed, so it may be replaced. Runs that cannot be reproduced are kept: live
  * runs, nondeterministic runs, and runs ended by a failure of the machine. A complete run is never replaced by a partial one.
  */
-import { existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, lstatSync, readFileSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { orRefuse } from '../../platform/refused.ts';
+import { draftOf } from '../../platform/whole-file.ts';
 import { parseVerdictFile } from './verdict-file.ts';
 import type { VerdictFile } from './verdict-file.ts';
 
@@ -47,6 +48,39 @@ export function fateOf(earlier: StoredVerdict, now: StoredVerdict): Fate {
   return earlier.id === now.id && now.world === 'sim' ? 'kept' : 'before';
 }
 
+/** The fate of the folder `earlier`. One that could be replaced is kept if it holds work of the user. */
+export function fateOfFolder(earlier: string, now: string): Fate {
+  const [before, after] = [storedVerdict(earlier), storedVerdict(now)];
+  const isRepeated = typeof before === 'object' && isSame(before, after);
+  if (before !== 'none' && !isRepeated) return fateOf(before, after);
+  const isChanged = orRefuse('read', earlier, () => isChangedByUser(earlier, now));
+  return isChanged ? 'kept' : fateOf(before, after);
+}
+
+/** Whether a folder has another scenario than the new run, or more files in its subfolders. */
+function isChangedByUser(earlier: string, now: string): boolean {
+  if (!existsSync(earlier)) return false;
+  const [edited, written] = [earlier, now]
+    .map((folder) => join(folder, 'scenario.resolved.yaml'))
+    .map((file) => (existsSync(file) ? readFileSync(file, 'utf8') : undefined));
+  if (edited !== undefined && edited !== written) return true;
+  const names = readdirSync(earlier, { recursive: true, encoding: 'utf8' });
+  return names.some((name) => dirname(name) !== '.' && !existsSync(join(now, name)));
+}
+
+/** Removes a folder. It is renamed first: half of a run, which a kill may leave, would pass for files of the user. */
+export function discard(folder: string): void {
+  if (lstatSync(folder, { throwIfNoEntry: false }) === undefined) return;
+  const discarded = draftOf(folder);
+  rmSync(discarded, { recursive: true, force: true });
+  try {
+    renameSync(folder, discarded);
+  } catch {
+    rmSync(folder, { recursive: true, force: true }); // A full disk may have no room for the new name.
+  }
+  rmSync(discarded, { recursive: true, force: true });
+}
+
 /** Whether two runs are the same to the last bit. */
 function isSame(earlier: VerdictFile, now: StoredVerdict): boolean {
   if (typeof now !== 'object' || earlier.world !== 'sim' || now.world !== 'sim') return false;
@@ -59,7 +93,7 @@ export function placeBeside(path: string, word: string, mayGo: (folder: string) 
     const place = number === 1 ? `${path}-${word}` : `${path}-${word}-${number}`;
     if (!existsSync(place)) return place;
     if (!mayGo(place)) continue;
-    orRefuse('replace', place, () => rmSync(place, { recursive: true }));
+    orRefuse('replace', place, () => discard(place));
     return place;
   }
 }

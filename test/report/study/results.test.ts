@@ -141,8 +141,8 @@ describe('a folder of results', () => {
   it('is replaced as a whole, and leaves nothing beside it', () => {
     const parent = temporaryFolder();
     const folder = join(parent, 'deep', 'study');
-    writeFolder(folder, new Map([['table.csv', 'a'], ['charts/1-x.svg', 'b']]));
-    writeFolder(folder, new Map([['table.csv', 'c']]));
+    writeFolder(folder, new Map([['table.csv', 'measure,unit,n,mean'], ['charts/1-x.svg', '']]));
+    writeFolder(`${folder}/`, new Map([['table.csv', 'c']]));
     expect(readdirSync(folder)).toEqual(['table.csv']);
     expect(readFileSync(join(folder, 'table.csv'), 'utf8')).toBe('c');
     expect(readdirSync(join(parent, 'deep'))).toEqual(['study']);
