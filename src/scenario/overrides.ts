@@ -8,6 +8,7 @@
  * A key under a word of a section turns that word into `{ name: WORD, KEY: VALUE }`. Where the schema has no `name` there,
  * decoding leaves it out, so that the keys replace the word.
  */
+import { isModulePath } from '../kernel/modules.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { Position, Problem } from './problems.ts';
 import { idOf, parseSource } from './source.ts';
@@ -36,7 +37,7 @@ export function withOverride(root: SourceNode, override: string): Overridden {
   });
   // `rounds: 5`, as in a file, and `rounds 5` can mean nothing else.
   const equals = /^[^=]*?(?==)/u.exec(override)?.[0].length ?? /^[\w.-]+(?=:| )/u.exec(override)?.[0].length ?? -1;
-  const path = equals < 0 ? [] : override.slice(0, equals).split('.').map((step) => step.trim());
+  const path = equals < 0 ? [] : stepsOf(override.slice(0, equals));
   if (path.length === 0 || path.some((step) => step === '')) return refused('expected PATH=VALUE, such as network.loss=1%');
   const text = override.slice(equals + 1);
   if (text.trim() === '') return refused('has no value after "="');
@@ -48,6 +49,13 @@ export function withOverride(root: SourceNode, override: string): Overridden {
     if (error instanceof PathRefused) return refused(error.message, error.nearest);
     throw error;
   }
+}
+
+/** The keys of a path. A key under `roles` may be the path of a module, and keeps its dots. */
+function stepsOf(path: string): string[] {
+  const role = /^roles\.(.+)$/u.exec(path.trim())?.[1];
+  if (role !== undefined && isModulePath(role)) return ['roles', role];
+  return path.split('.').map((step) => step.trim());
 }
 
 /** A value for one path of a scenario that is in another file, which knows its own place. */

@@ -6,12 +6,11 @@
  * DIR are kept.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { join } from 'node:path';
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { RoleDuties } from '../../actors/system.ts';
 import { modelRequestOf } from '../../ml/transformer/model-names.ts';
 import { dataFileNames, shownDataFiles } from '../../scenario/data/data-files.ts';
-import { imageFolder } from '../../deploy/image.ts';
 import { withKeptSettings } from '../../deploy/kept-settings.ts';
 import { objectName } from '../../deploy/kubernetes-target.ts';
 import type { NetworkPlan } from '../../deploy/network-plan.ts';
@@ -26,9 +25,8 @@ import type { Registry } from '../../scenario/registry.ts';
 import { withDrawsNamed } from '../../scenario/write.ts';
 import { CommandRefused } from '../command-refused.ts';
 import type { DeployFlags, Surroundings } from '../surroundings.ts';
-import {
-  imageOf, isOwnRepository, keepSecretsOutOfGit, loadForDeployment, pathInImage, refuseForeignFolder, writeDeployment,
-} from './deployment-folder.ts';
+import { codeOverrides } from './deployed-code.ts';
+import { imageOf, isOwnRepository, keepSecretsOutOfGit, loadForDeployment, refuseForeignFolder, writeDeployment } from './deployment-folder.ts';
 import { networkTarget } from './network-targets.ts';
 
 /** A scenario's own role takes the duties of its namesake, unless that has operations: it is then not the same kind of node. */
@@ -46,7 +44,6 @@ export async function deployNetwork(scenarios: readonly string[], flags: DeployF
   const [unsafe] = deploymentProblems(loaded);
   if (unsafe !== undefined) throw new CommandRefused(problemText(unsafe));
   const { scenario, registry } = loaded;
-  const projectFolder = flags.target === 'systemd' ? process.cwd() : imageFolder;
   const dataWords = [...dataWordsOf(shownDataFiles(scenario, registry), flags), ...modelWordsOf(dataFileNames(scenario, registry))];
   const plan = {
     name: nameOf(scenario, flags),
@@ -57,7 +54,7 @@ export async function deployNetwork(scenarios: readonly string[], flags: DeployF
     duties: dutiesOf(registry),
     operated: [...registry.roles.values()].filter(({ operations }) => operations !== undefined).map(({ name }) => name),
     scenarioText: withDrawsNamed(await textOf(file!), registry),
-    overrides: [...flags.set, ...rolesIn(projectFolder, scenario, file!)],
+    overrides: [...flags.set, ...codeOverrides(loaded, file!, flags.target)],
     folder: flags.out,
     isCheckout: isOwnRepository(),
     needsData: dataWords.length > 0,
@@ -118,18 +115,6 @@ async function textOf(file: string): Promise<string> {
   const read = await readText(file);
   if (read.kind === 'refused') throw new CommandRefused(problemText(read.problems[0]!));
   return read.text;
-}
-
-/**
- * The scenario is written to another folder than that of the role files, so their paths are replaced by
- * absolute ones.
- */
-function rolesIn(folder: string, { roles }: ResolvedScenario, file: string): string[] {
-  return Object.entries(roles).map(([role, path]) => {
-    const whole = `${folder}/${pathInImage(resolve(dirname(file), path))}`;
-    // The value is read as YAML, where ` #` and `: ` have a meaning.
-    return `roles.${role}=${/\s/u.test(whole) ? JSON.stringify(whole) : whole}`;
-  });
 }
 
 function keysOf(scenario: ResolvedScenario, folder: string, { terminal }: Surroundings): NetworkPlan['publicKeys'] {

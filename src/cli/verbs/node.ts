@@ -47,7 +47,10 @@ async function serve(configuration: NodeConfiguration, loaded: LoadedNode, termi
   const traces = readTraceSettings(terminal.environment);
   if (traces.kind === 'refused') throw new CommandRefused(traces.words);
   const log = new NodeLog({ form, level, run: loaded.run, code: loaded.code, node: id, write: terminal.words });
-  for (const note of loaded.notes) log.say('info', note);
+  for (const note of loaded.notes) {
+    const text = note.replace(/^warning: /u, '');
+    log.say(text === note ? 'info' : 'warn', text);
+  }
   for (const warning of traces.warnings) log.say('warn', warning);
   // A supervisor may send a signal both to the launcher and to this process, which then gets it twice; the
   // second one must not end it at once.
