@@ -143,6 +143,10 @@ export interface SectionDefinition {
   readonly files?: (section: ValueMap) => readonly string[];
   /** The names in `files` that a deployed node reads if it starts with none of their attached blobs; undefined if it needs all. */
   readonly filesOfNode?: (section: ValueMap, node: NodeId, indices: NonNullable<PrepareInput['indices']>) => readonly string[] | undefined;
+  /** Set for a deployed node that can take the prepared section from `orrery deploy`, in place of reading `files`. */
+  readonly summaryFor?: (
+    section: ValueMap, node: NodeId, indices: NonNullable<PrepareInput['indices']>,
+  ) => SummaryUse | undefined;
   /** The blobs, of those attached to the files (kernel/attached-blobs), that a live node has at every start. */
   readonly startsWith?: (prepared: ValueMap, node: NodeId) => readonly BlobRef[];
   /** The names in `files` that may be missing; `prepare` reports any resulting error. */
@@ -172,6 +176,13 @@ export interface SectionDefinition {
   readonly idleKeys?: readonly IdleKeys[];
   /** Other warnings about a valid section, one sentence each. One that begins with a key's path gets its line. */
   readonly advise?: (section: ValueMap, counts: PrepareInput['counts'], beside?: PrepareInput['beside']) => readonly string[];
+}
+
+/** What a node needs of a section whose files it does not read. */
+export interface SummaryUse {
+  readonly callsProgram: boolean;
+  /** The options of the prepared section whose blobs it reads. */
+  readonly blobsUnder: readonly string[];
 }
 
 /** A user's process (kernel/programs). */

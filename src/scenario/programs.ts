@@ -76,6 +76,18 @@ export function programKey(scenario: ResolvedScenario, registry: Registry): stri
 
 const folderOf = ({ programFolder = '.' }: ResolvedScenario, file: string): string => resolve(dirname(file), programFolder);
 
+/** The SHA-256 of each file of the program that was opened with these data files, by its path from the program's folder. */
+export function programFilesOf(files: Files): Record<string, string> {
+  const digests = Object.entries(programOf(files)?.opening?.reply.head['files'] ?? {});
+  return Object.fromEntries(digests.map(([path, digest]) => [path, String(digest)]));
+}
+
+/** Whether one of those files is here, with other content. */
+export function hasProgramChanged(scenario: ResolvedScenario, file: string, before: Readonly<Record<string, string>>): boolean {
+  const now = digestsOf(Object.keys(before), folderOf(scenario, file));
+  return Object.entries(now).some(([path, digest]) => before[path] !== digest);
+}
+
 /** The program for a process of a live run, whose parent has opened it. */
 export function programOfNodes(scenario: ResolvedScenario, registry: Registry, file: string): Program | undefined {
   const definition = namedProgram(scenario, registry);

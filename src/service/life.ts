@@ -62,7 +62,10 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
     const blobs = new BlobStore(sha256Node, limits.liveBlobBytesBeforeCollection);
     if (usesVault(specification)) blobs.keepPrivate();
     const pinned = Object.values(specification.config);
-    forEachBlobRef(pinned, (ref) => void blobs.put(shared.get(ref)));
+    // A node that starts from a summary lacks the blobs that its role never reads.
+    forEachBlobRef(pinned, (ref) => {
+      if (shared.has(ref)) blobs.put(shared.get(ref));
+    });
     const starting = startingBlobsOf(network, specification.id);
     for (const ref of starting) blobs.putHashed(ref, present(network.attached?.(ref), `the blob ${ref.blob} of ${specification.id}`));
     const group = scenario.weather.devices?.find(({ nodes }) => nodes.includes(specification.id));

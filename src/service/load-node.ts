@@ -11,17 +11,18 @@ import { concatBytes, equalBytes, toHex } from '../kernel/bytes.ts';
 import { decode, encode } from '../kernel/codec.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import { parseNodeId } from '../kernel/ids.ts';
+import { nodeFileNames } from '../node/storage/node-folder.ts';
 import { strangeAddresses } from '../node/strange-addresses.ts';
 import type { TransportOptions } from '../node/transport/options.ts';
 import type { Peer } from '../node/transport/transport.ts';
+import { keepFolderOutOfGit } from '../platform/git-ignore.ts';
 import { gunzipData } from '../platform/gunzip.ts';
 import { readMachine } from '../platform/machine-device.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { SectionRefused } from '../protocols/define.ts';
-import { readDataFiles } from '../scenario/data/data-files.ts';
 import { codeId, networkId, scenarioId } from '../scenario/identity.ts';
 import { loadScenario } from '../scenario/load.ts';
-import type { Loaded, LoadRequest } from '../scenario/load.ts';
+import type { LoadRequest } from '../scenario/load.ts';
 import { prepareSections } from '../scenario/prepare.ts';
 import type { Problem } from '../scenario/problems.ts';
 import { wordsWithoutPaths } from '../scenario/registry.ts';
@@ -31,11 +32,13 @@ import { deploymentProblems, liveRefusals } from './honoured.ts';
 import { attachedFor, castOf, wallClock } from './live-network.ts';
 import type { LiveNetwork } from './live-network.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
+import { needsOf } from './node-needs.ts';
+import type { LoadedScenario } from './node-needs.ts';
+import { readSupplies } from './node-supplies.ts';
 import { readProxyFile } from './proxy-settings.ts';
 import { readRoster } from './roster.ts';
 import { readNetworkKey } from './secret-file.ts';
 import { workOf } from './work.ts';
-import { programOf } from '../scenario/programs.ts';
 import type { Program } from '../scenario/programs.ts';
 
 export interface LoadedNode {
@@ -48,6 +51,8 @@ export interface LoadedNode {
   /** The scenario's own roles, for the threads that compute. */
   readonly ownRoles: readonly OwnRole[];
   readonly program: Program | undefined;
+  /** Whether the scenario has data that the node's role does not use. Such a node has nothing to train. */
+  readonly isWithoutData: boolean;
   /** The id of the network, which is the same for all of its nodes, also where they run different code. */
   readonly run: string;
   /** The id of the code, including the scenario's own roles. */
@@ -78,7 +83,7 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
   const problems = [...refusalsOf(loaded, file), ...deploymentProblems(loaded)];
   const read = await readRoster(roster, scenario.nodes);
   if (read.kind === 'refused') problems.push(...read.problems);
-  const data = await readDataFiles(scenario, registry, place, dataFolders, { fresh: true, node: id });
+  const data = await readSupplies(loaded, id, { file, dataFolders });
   if (data.kind === 'refused') problems.push(...data.problems);
   const { role: asker } = workOf(registry.systems).asker;
   if (configuration.start === 'demand' && (parseNodeId(id)?.role !== asker || registry.own.has(asker))) {
@@ -97,8 +102,8 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
   const self = read.peers.find((peer) => peer.id === id);
   if (self === undefined) return refused({ at: { file: roster }, path: 'nodes', message: `has no ${id}, the id of this node` });
   try {
-    const prepared = sectionsOf(loaded, configuration, data.files);
-    const casting = { ...prepared, scenario, registry, peers: read.peers };
+    const prepared = sectionsOf({ ...loaded, registry: data.registry }, configuration, data.files);
+    const casting = { ...prepared, scenario, registry: data.registry, peers: read.peers };
     const attached = attachedFor(casting, [id], data.files);
     const network: LiveNetwork = { ...casting, attached, medium: 'tcp', now: wallClock(), code: codeId() };
     const specification = castOf(network).get(id)!;
@@ -107,15 +112,14 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
     const notes = [...loaded.notes, ...data.notes, ...faultNotes(loaded)];
     const run = networkId(wordsWithoutPaths(loaded.words, registry), scenario.seed, read.peers);
     const code = codeId(roleFilesOf(scenario, file)).slice(0, 12);
-    const [ownRoles, program] = [ownRolesOf(scenario, file), programOf(data.files)];
-    return { kind: 'loaded', node: { network, specification, self, transportOptions, ownRoles, program, run, code, notes } };
+    const [ownRoles, program] = [ownRolesOf(scenario, file), data.program];
+    const node = { network, specification, self, transportOptions, ownRoles, program, run, code, notes };
+    return { kind: 'loaded', node: { ...node, isWithoutData: needsOf(loaded, id).some(({ isUsed }) => !isUsed) } };
   } catch (error) {
     if (error instanceof SectionRefused) return refused({ ...place(error.path), message: error.message });
     throw error;
   }
 }
-
-type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
 
 /** Settings that no live world can apply. Faults are ignored, because a deployed node has no fault injector. */
 function refusalsOf({ scenario, registry }: LoadedScenario, file: string): Problem[] {
@@ -225,6 +229,7 @@ function keep(file: string, folder: string, content: Content): void {
   const unfinished = `${file}.unfinished`;
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
+    keepFolderOutOfGit(folder, nodeFileNames);
     writeFileSync(unfinished, concatBytes(sha256Node(bytes), bytes), { mode: 0o600 });
     renameSync(unfinished, file);
   } catch {

@@ -1,6 +1,7 @@
 /** What a scenario may set under `chainTraining`. Data and model have the words of `training`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { parseNodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import { between, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
@@ -58,6 +59,8 @@ export const chainTrainingSection: SectionDefinition = {
   schema: Words,
   sizes: ['rounds'],
   files: (section) => learningFiles(wordsOf(section)),
+  summaryFor: (_, node) =>
+    (parseNodeId(node)?.role === 'light-client' ? { callsProgram: false, blobsUnder: ['model'] } : undefined),
   modules: (section) => modelModules(wordsOf(section)),
   notesOnFiles: (section, input) => notesOnData(wordsOf(section), input),
   prepare,

@@ -47,7 +47,7 @@ function holdersOf({ weightsOn = [] }: ModelWords, servers: readonly number[]): 
   return (named.length > 0 ? named : servers.slice(0, 1)).map((index) => makeNodeId(serverRole, index));
 }
 
-export const modelHooks: Pick<SectionDefinition, 'files' | 'filesOfNode' | 'startsWith'> = {
+export const modelHooks: Pick<SectionDefinition, 'files' | 'filesOfNode' | 'summaryFor' | 'startsWith'> = {
   files(section) {
     const { model, precision, manifest } = section as ModelWords;
     return [modelFileName(model, precision), ...(manifest === undefined ? [] : [manifest])];
@@ -56,6 +56,12 @@ export const modelHooks: Pick<SectionDefinition, 'files' | 'filesOfNode' | 'star
     const words = section as ModelWords;
     if (holdersOf(words, indices[serverRole] ?? []).includes(node)) return undefined;
     return [words.manifest ?? modelFileName(words.model, words.precision)];
+  },
+  summaryFor(section, node, indices) {
+    const words = section as ModelWords;
+    const isHolder = holdersOf(words, indices[serverRole] ?? []).includes(node);
+    const readsModel = words.model !== 'tiny' && words.manifest === undefined;
+    return readsModel && !isHolder ? { callsProgram: false, blobsUnder: ['tokenizer'] } : undefined;
   },
   startsWith(prepared, node) {
     const { manifest, holders } = prepared as PreparedModel;

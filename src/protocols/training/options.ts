@@ -7,6 +7,7 @@
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { parseNodeId } from '../../kernel/ids.ts';
 import { decodeDataset } from '../../ml/data/dataset.ts';
 import { quadraticSamplesPerWorker } from '../../ml/models/quadratic.ts';
 import type { AggregationRule } from '../../ml/rules/aggregation-rule.ts';
@@ -151,6 +152,12 @@ export const trainingSection: SectionDefinition = {
   sizes: ['rounds'],
   files: (section) => [learningFiles, participationFiles, resumeFiles].flatMap((filesOf) => filesOf(section as unknown as Words)),
   optionalFiles: resumeFiles,
+  // Aggregators send the shares and the models. A worker that resumes reads its own state from the checkpoint.
+  summaryFor(section, node) {
+    const role = parseNodeId(node)?.role;
+    const isSpared = role === 'client' || (role === 'worker' && section['resume'] === undefined);
+    return isSpared ? { callsProgram: role === 'worker', blobsUnder: ['model'] } : undefined;
+  },
   topLevel: { strategies: StrategyFiles },
   modules: (section) => [modelModules, strategyModules, aggregationModules].flatMap((modulesOf) => modulesOf(section as unknown as Words)),
   notesOnFiles: (section, input) => [...notesOnData(section as unknown as Words, input), ...notesOnResume(section, input)],
