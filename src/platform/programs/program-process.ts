@@ -14,6 +14,7 @@ import { printable } from '../../kernel/plain-words.ts';
 import { headLine, lineEnd, parseHead } from '../../kernel/programs.ts';
 import type { ProgramAnswer, ProgramReply, ProgramRequest } from '../../kernel/programs.ts';
 import { guardProcess } from '../guard.ts';
+import { programEnvironment } from './program-environment.ts';
 import { pipedBytesMax, SharedFiles } from './shared-files.ts';
 
 const protocolVersion = 1;
@@ -57,7 +58,7 @@ export class ProgramProcess {
     // As torchrun does: OpenMP's threads spin while they wait, which stalls a machine that runs several processes.
     // Python would add compiled files to the installed package, which `orrery verify` must report.
     const defaults = { OMP_NUM_THREADS: '1', PYTHONDONTWRITEBYTECODE: '1' };
-    const env = { ...defaults, ...process.env, PYTHONPATH, ORRERY_TRAINER_SHARED: this.#files.folder };
+    const env = { ...defaults, ...programEnvironment(process.env), PYTHONPATH, ORRERY_TRAINER_SHARED: this.#files.folder };
     const child = spawn(command, { shell: true, cwd: folder, env, detached: true });
     this.#child = child;
     const release = guardProcess(child.pid === undefined ? undefined : -child.pid);
