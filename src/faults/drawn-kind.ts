@@ -1,4 +1,5 @@
 /** How chaos generates faults of one kind. */
+import type { DrawsVersion } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FieldsOf } from './define.ts';
@@ -45,6 +46,10 @@ export interface ChaosField {
   /** All nodes, in id order. */
   readonly all: readonly NodeId[];
   readonly transports: ReadonlySet<'stream' | 'datagram'>;
+  /** The scenario's version of draws; 1 by default. */
+  readonly version?: DrawsVersion;
+  /** The nodes of each role, also of those that chaos spares. */
+  readonly nodesByRole?: readonly (readonly NodeId[])[];
 }
 
 /** Draws are keyed by name, so adding or removing one changes no other. */
@@ -67,6 +72,18 @@ export interface Strength {
   readonly slowDisk: number;
   readonly drift: number;
   readonly jump: Micros;
+}
+
+/** The nodes from which a strike separates its victims. Version 3 draws them: all, the struck roles, or any one role. */
+export function farSideOf({ name, who }: Pick<DrawnStrike, 'name' | 'who'>, field: ChaosField): readonly NodeId[] {
+  const { draws, all, struck, nodesByRole = [], version = 1 } = field;
+  if (version < 3) return othersThan(who, field);
+  const victims = new Set(who.kind === 'nodes' ? who.nodes : []);
+  const withoutVictims = (groups: readonly (readonly NodeId[])[]): NodeId[][] =>
+    groups.map((nodes) => nodes.filter((node) => !victims.has(node))).filter((nodes) => nodes.length > 0);
+  const roles = withoutVictims(nodesByRole);
+  if (roles.length === 0) return [];
+  return draws.pick(`${name} far side`, withoutVictims([all, struck, draws.pick(`${name} far role`, roles)]));
 }
 
 /** The nodes of the struck roles except the victims; all nodes except the victims where there are none. */

@@ -17,6 +17,8 @@ import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import { StruckNodes } from './struck-nodes.ts';
 import type { StruckNode } from './struck-nodes.ts';
+import { TriggerMatches } from './trigger-matches.ts';
+import type { MatchCounts } from './trigger-matches.ts';
 
 /** What the engine asks of a world: the simulator's loop, or the fault injector of live nodes. */
 export interface FaultWorld extends NodeFaults {
@@ -52,6 +54,7 @@ export class FaultEngine {
   readonly #named = new Map<string, NamedFrame>();
   readonly #partitions = new Map<string, Map<NodeId, number>>();
   readonly #struck = new StruckNodes();
+  #matches = new TriggerMatches();
 
   constructor(world: FaultWorld, faults: readonly Fault[], standingRoot: DrawKey) {
     this.#world = world;
@@ -90,8 +93,7 @@ export class FaultEngine {
     for (const fault of waiting) {
       const { trigger } = fault;
       if (this.#begun.has(fault.id) || trigger.kind !== 'record') continue;
-      if (trigger.beforeUs !== undefined && this.#world.now > trigger.beforeUs) continue;
-      if (!Object.entries(trigger.where).every(([field, value]) => data[field] === value)) continue;
+      if (!this.#matches.fires(fault.id, trigger, data, this.#world.now)) continue;
       this.#begun.add(fault.id);
       if (trigger.offsetUs > 0) this.#world.schedule(this.#world.now + trigger.offsetUs, fault.id, 'faultBegin');
       else this.begin(fault.id);
@@ -206,6 +208,7 @@ export class FaultEngine {
       named: [...this.#named].map(([frame, { fault }]) => ({ frame, fault })),
       partitions: [...this.#partitions].map(([id, sides]) => ({ id, sides: [...sides].map(([node, side]) => ({ node, side })) })),
       struck: this.#struck.save(),
+      matches: this.#matches.save(),
     };
   }
 
@@ -217,6 +220,7 @@ export class FaultEngine {
       named: { frame: string; fault: string }[];
       partitions: { id: string; sides: { node: NodeId; side: number }[] }[];
       struck: StruckNode[];
+      matches?: MatchCounts;
     };
     this.#begun.clear();
     for (const id of state.begun) this.#begun.add(id);
@@ -230,6 +234,7 @@ export class FaultEngine {
     this.#named.clear();
     for (const { fault } of state.named) this.#apply(this.#faults.get(fault)!);
     this.#struck.load(state.struck);
+    this.#matches = new TriggerMatches(state.matches);
     this.#partitions.clear();
     for (const { id, sides } of state.partitions) this.#partitions.set(id, new Map(sides.map(({ node, side }) => [node, side])));
   }

@@ -11,7 +11,7 @@ import type { FaultEffect } from './registry.ts';
 
 export type { FaultEffect } from './registry.ts';
 
-/** When a fault begins. An observation trigger fires on the first match by an honest node. */
+/** When a fault begins. An observation trigger counts only the matches of honest nodes. */
 export type Trigger =
   | { readonly kind: 'time'; readonly atUs: Micros }
   | {
@@ -20,6 +20,10 @@ export type Trigger =
       /** Fields of the observation's data that must be equal. */
       readonly where: ValueMap;
       readonly offsetUs: Micros;
+      /** Matches before this time are ignored. */
+      readonly sinceUs?: Micros;
+      /** Which match begins the fault, from 1; the first by default. */
+      readonly occurrence?: number;
       /** Matches after this time are ignored; no limit by default. */
       readonly beforeUs?: Micros;
       readonly atOnce?: AtOnce;

@@ -25,6 +25,7 @@ import { printable } from '../kernel/plain-words.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
+import { withCorruptionRemark } from './corruption-remark.ts';
 import { JudgedRun } from './judged-run.ts';
 import type { FinishedRun, JudgedRunPorts } from './judged-run.ts';
 import type { RunRecorder, RunWatch } from './recorder.ts';
@@ -158,6 +159,7 @@ class RunningScenario {
       seed: startSeedOf(this.#scenario),
       branch: warm === undefined ? undefined : { atUs: warm.untilUs, seed },
       salt, environment, faults, reseed, buggify, virtualTimeMaxUs, eventsMax, stalledAfterUs,
+      retriesDials: (this.#scenario.draws ?? 1) >= 3,
       ownRoles: new Set(Object.keys(this.#scenario.roles)),
       nodes: this.#prepared.specifications,
       tasks: registry.tasks,
@@ -183,9 +185,12 @@ class RunningScenario {
     this.#progress();
     const end = await this.#loop();
     const { now, counters, recreation } = this.#world;
+    const judged = this.#judged.finish(this.#blobs, { at: now, ...end });
+    const remarked = (finding: Finding): Finding => withCorruptionRemark(finding, counters.corruptions, this.#scenario);
     return {
-      ...this.#judged.finish(this.#blobs, { at: now, ...end }),
-      findings: this.#findings,
+      ...judged,
+      summary: { ...judged.summary, findings: judged.summary.findings.map(remarked) },
+      findings: this.#findings.map(remarked),
       complete: end.complete,
       events: counters.inputs,
       messages: counters.messages,

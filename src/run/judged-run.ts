@@ -106,7 +106,7 @@ export class JudgedRun {
     this.#ports = ports;
     this.#writer = new TraceWriter({
       header: headerOf(scenario, prepared),
-      format: scenario.draws === 2 ? 3 : 2,
+      format: (scenario.draws ?? 1) === 1 ? 2 : 3,
       sha256,
       digest: ports.digest,
       ...(recorder === undefined ? {} : { onSegment: (segment) => recorder.appendSegment(segment) }),

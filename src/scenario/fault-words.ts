@@ -24,13 +24,18 @@ const At = Schema.Union([
     Schema.isPattern(momentPattern, { expected: momentForm }),
   ),
   Schema.Struct({
-    observe: optional(Schema.String.annotate({ description: 'The kind of observation whose first match begins the fault.' })),
+    observe: optional(Schema.String.annotate({ description: 'The kind of observation that begins the fault.' })),
     record: optional(Schema.String.annotate({ description: 'Another name for observe.' })),
     where: described(
       optional(Schema.Record(Schema.String, Schema.Union([Schema.String, Schema.Finite, Schema.Boolean]))),
       'Values that fields of the observation must have.',
     ),
     after: described(optional(DurationUs), 'Delay between the observation and the fault.'),
+    occurrence: described(
+      optional(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1, { expected: 'at least 1, for the first match' }))),
+      'Which match begins the fault, counted over all honest nodes; the first by default.',
+    ),
+    since: described(optional(DurationUs), 'Matches before this time are ignored.'),
     before: optional(DurationUs.annotate({ description: 'Matches after this time are ignored.' })),
     atOnce: optional(
       Schema.Struct({

@@ -7,6 +7,7 @@
  */
 import type { ValueMap } from '../kernel/codec.ts';
 import { seedKey } from '../kernel/draws.ts';
+import type { DrawsVersion } from '../kernel/draws.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { isModulePath } from '../kernel/modules.ts';
@@ -117,6 +118,7 @@ class Resolver {
   resolve(words: ScenarioWords & Record<string, unknown>): Resolution {
     const seed = words.seed ?? this.#options.seed ?? 1;
     const salt = words.salt ?? 0;
+    const draws = this.#draws(words);
     const nodes = this.#nodes(words.nodes);
     const present = Object.keys(nodes).filter((role) => nodes[role]!.length > 0);
     const vocabulary = vocabularyOf(this.#registry, present);
@@ -140,7 +142,7 @@ class Resolver {
       about: words.about ?? '',
       seed,
       salt,
-      ...(words[youngerKey('draws', this.#registry)] === 2 ? { draws: 2 } : {}),
+      ...(draws === 1 ? {} : { draws }),
       ...(words[youngerKey('cryptography', this.#registry)] === 'real' ? { cryptography: 'real' } : {}),
       ...(warm === undefined ? {} : { warm }),
       world: this.#options.world ?? words.world ?? 'sim',
@@ -166,6 +168,11 @@ class Resolver {
     }
     if (this.#problems.length > 0) return { kind: 'refused', problems: inOrderOfPlace(this.#problems) };
     return { kind: 'resolved', scenario, root: this.#root };
+  }
+
+  #draws(words: Readonly<Record<string, unknown>>): DrawsVersion {
+    const version = words[youngerKey('draws', this.#registry)];
+    return version === 2 || version === 3 ? version : 1;
   }
 
   #radio(words: Readonly<Record<string, unknown>>, { protocols }: Registry): Pick<ResolvedScenario['weather'], 'radio'> {
@@ -203,7 +210,7 @@ class Resolver {
     const plan = readChaos(words.chaos, virtualTimeMaxUs, context);
     // Mistakes in the file would only be reported again, for faults that the file does not contain.
     if (this.#problems.length > 0) return written;
-    const drawn = drawChaos(plan, context, fromUs);
+    const drawn = drawChaos(plan, context, fromUs, this.#draws(words));
     const taken = new Set(drawn.map(({ id }) => id));
     for (const [index, { id }] of written.entries()) {
       if (taken.has(id)) this.#report(['faults', index, 'id'], `the id "${id}" is already used by a fault that chaos draws`);

@@ -53,7 +53,7 @@ export interface ResolvedScenario {
   readonly seed: number;
   readonly salt: number;
   /** The version of random draws. Left out for version 1, so that its trace headers and ids are those of runs that named none. */
-  readonly draws?: 2;
+  readonly draws?: 2 | 3;
   /** Left out for a cold run. */
   readonly warm?: WarmStart;
   readonly world: 'sim' | 'memory' | 'tcp';

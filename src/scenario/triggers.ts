@@ -1,4 +1,4 @@
-/** When a fault begins: `12s`, `round 5 + 200ms`, or the first observation that matches. */
+/** When a fault begins: `12s`, `round 5 + 200ms`, or an observation that matches. */
 import type { Trigger } from '../faults/faults.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { assert } from '../kernel/assert.ts';
@@ -29,6 +29,11 @@ export function resolveTrigger(words: AtWords, path: KeyPath, virtualTimeMaxUs: 
     const end = writeQuantity(virtualTimeMaxUs, dimensions.duration);
     context.report(path, `cannot fire: ${offset} later the run is over, by limits.virtualTime of ${end}`);
   }
+  const { sinceUs = 0, beforeUs = Infinity } = trigger;
+  if (sinceUs > Math.min(beforeUs, virtualTimeMaxUs)) {
+    const limit = sinceUs > beforeUs ? '"before"' : 'limits.virtualTime';
+    context.report([...path, 'since'], `cannot fire: it is later than ${limit}`);
+  }
   const { records, recordBounds } = context.vocabulary;
   if (!records.has(trigger.record)) {
     reportUnknown(context, path, 'observation', trigger.record, records.keys());
@@ -58,9 +63,11 @@ function momentOf(text: string, path: KeyPath, context: ResolveContext): Trigger
 }
 
 function observationOf(words: Exclude<AtWords, string>): Trigger {
-  const { observe, record = observe!, where = {}, after: offsetUs = 0, before, atOnce } = words;
+  const { observe, record = observe!, where = {}, after: offsetUs = 0, occurrence, since, before, atOnce } = words;
   return {
     kind: 'record', record, where: where as ValueMap, offsetUs,
+    ...(occurrence === undefined ? {} : { occurrence }),
+    ...(since === undefined ? {} : { sinceUs: since }),
     ...(before === undefined ? {} : { beforeUs: before }),
     ...(atOnce === undefined ? {} : { atOnce: { nodes: atOnce.nodes, forUs: atOnce.for } }),
   };
@@ -69,15 +76,18 @@ function observationOf(words: Exclude<AtWords, string>): Trigger {
 /** The words of a trigger. */
 export function triggerWordsOf(trigger: Trigger, progress: Registry['progress']): AtWords {
   if (trigger.kind === 'time') return writeQuantity(trigger.atUs, dimensions.duration);
-  const { record, where, offsetUs, beforeUs, atOnce } = trigger;
+  const { record, where, offsetUs, occurrence, sinceUs, beforeUs, atOnce } = trigger;
   const fields = Object.keys(where);
   const round = progress === undefined ? undefined : where[progress.field];
   const isRound = typeof round === 'number' && Number.isSafeInteger(round) && round >= 0;
-  if (record === progress?.opened && fields.length === 1 && isRound && beforeUs === undefined && atOnce === undefined) {
+  const isPlain = [occurrence, sinceUs, beforeUs, atOnce].every((limit) => limit === undefined);
+  if (record === progress?.opened && fields.length === 1 && isRound && isPlain) {
     return offsetUs === 0 ? `round ${round}` : `round ${round} + ${writeQuantity(offsetUs, dimensions.duration)}`;
   }
   return {
     record, where: where as { readonly [field: string]: string | number | boolean }, after: offsetUs,
+    ...(occurrence === undefined ? {} : { occurrence }),
+    ...(sinceUs === undefined ? {} : { since: sinceUs }),
     ...(beforeUs === undefined ? {} : { before: beforeUs }),
     ...(atOnce === undefined ? {} : { atOnce: { nodes: atOnce.nodes, for: atOnce.forUs } }),
   };

@@ -116,8 +116,8 @@ const cryptographyWord = optional(Schema.Literals(['stand-in', 'real']).annotate
   description: 'What simulated vaults compute with: fast stand-ins when left out, unless a fault attacks secrets. Live nodes ignore it.',
 }));
 
-const drawsWord = optional(Schema.Literals([1, 2]).annotate({
-  description: 'The version of random draws; 1 when left out. Version 2 is faster, and makes another run of the same seed.',
+const drawsWord = optional(Schema.Literals([1, 2, 3]).annotate({
+  description: 'The version of random draws; 1 when left out. Write 3 in new scenarios.',
 }));
 
 /** A schema without its types, for keys that only a registry knows. */

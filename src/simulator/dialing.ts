@@ -54,6 +54,18 @@ export class Dialing {
     return { key, spanUs: handshakeTrips * links.latency(key, from, to) };
   }
 
+  /** Repeats the handshake of a dial if no fault blocks it any more. The dial keeps its time-out. */
+  retry(connection: Connection): void {
+    const { world, chance } = this.#parts;
+    const { a, b, attempt, pending, dialStartedAt } = connection;
+    const isSilent = (node: NodeId): boolean => ['paused', 'dark'].includes(world.reachable(node));
+    if (pending.length === 0 || world.cutBy(a, b) !== '' || isSilent(a) || isSilent(b)) return;
+    const { spanUs } = this.#handshake(connection);
+    if (world.now < dialStartedAt + spanUs) return; // The first handshake is still under way.
+    const key = pairKey(chance, connection, `dial ${attempt} again`);
+    world.push(world.now + spanUs, key, { kind: 'connect', a, b, attempt, last: false });
+  }
+
   /** A handshake completed or timed out. */
   connect(connection: Connection, attempt: number, last: boolean): void {
     if (!connection.dialing || connection.attempt !== attempt) return;

@@ -134,6 +134,11 @@ export class Network implements TransportPort {
     if (this.#parts.world.proxying?.serves(a, b) === true) this.cutsChanged(); // The dial may have changed the route.
   }
 
+  /** Lets dials go on that met a pause, a partition or a node without power. */
+  retryDials(): void {
+    for (const connection of this.#parts.connections.where(({ dialing }) => dialing)) this.#dialing.retry(connection);
+  }
+
   viewDown(event: ViewDownEvent, key: DrawKey): void {
     this.#breaks.viewDown(this.#parts.connections.between(event.node, event.peer), event, key);
   }

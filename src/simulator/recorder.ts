@@ -80,6 +80,8 @@ export interface Counters {
   readonly bytesByKind: ReadonlyMap<string, number>;
   readonly rejected: Map<string, number>;
   readonly faultHits: Map<string, number>;
+  /** The time at which each fault first corrupted a datagram. */
+  readonly corruptions?: ReadonlyMap<string, Micros>;
 }
 
 /** What happens to signatures in records: those of simulated nodes follow from the seed (crypto/simulated-identities). */
@@ -104,6 +106,7 @@ class RunningCounters implements Counters {
   charged = new NameTable<{ bytes: number }>();
   readonly rejected = new Map<string, number>();
   readonly faultHits = new Map<string, number>();
+  readonly corruptions = new Map<string, Micros>();
 
   get bytesByKind(): ReadonlyMap<string, number> {
     return new Map(this.charged.entries().map(([kind, { bytes }]) => [kind, bytes]));
@@ -279,7 +282,8 @@ export class Recorder {
   }
 
   hit(fault: string, what: string, node: NodeId, frame?: Frame): void {
-    const { faultHits } = this.counters;
+    const { faultHits, corruptions } = this.counters;
+    if (what === 'corrupt' && !corruptions.has(fault)) corruptions.set(fault, this.#clock.now);
     faultHits.set(fault, (faultHits.get(fault) ?? 0) + 1);
     this.#trace.open(this.#trace.kinds.faultHit, this.#clock.now, this.nodeOf(node).index).array(2).text(fault).text(what);
     this.#trace.close();
@@ -314,20 +318,21 @@ export class Recorder {
     const { inputs, messages, bytesByKind, rejected, faultHits } = this.counters;
     return {
       inputs, messages, bytesByKind: table(bytesByKind), rejected: table(rejected), faultHits: table(faultHits), lastInput: this.#lastInput,
+      corruptions: table(this.counters.corruptions),
     };
   }
 
   load(saved: Value): void {
     type Table = { name: string; count: number }[];
     const state = saved as unknown as Record<'inputs' | 'messages' | 'lastInput', number> &
-      Record<'bytesByKind' | 'rejected' | 'faultHits', Table>;
+      Record<'bytesByKind' | 'rejected' | 'faultHits', Table> & { corruptions?: Table };
     this.counters.inputs = state.inputs;
     this.counters.messages = state.messages;
     this.counters.charged = new NameTable();
     for (const { name, count } of state.bytesByKind) this.counters.charge(name, count);
-    for (const table of ['rejected', 'faultHits'] as const) {
+    for (const table of ['rejected', 'faultHits', 'corruptions'] as const) {
       this.counters[table].clear();
-      for (const { name, count } of state[table]) this.counters[table].set(name, count);
+      for (const { name, count } of state[table] ?? []) this.counters[table].set(name, count);
     }
     this.#lastInput = state.lastInput;
   }

@@ -316,7 +316,7 @@ export class SimWorld {
       case 'saved':
         return this.#lifecycle.saved(event, key);
       case 'start':
-        return this.#lifecycle.start(event);
+        return this.#start(event);
       case 'connect':
         return this.#network.connect(event);
       case 'viewDown':
@@ -334,7 +334,8 @@ export class SimWorld {
       case 'faultBegin':
         return this.#faults.begin(event.fault);
       case 'faultEnd':
-        return this.#faults.end(event.fault);
+        this.#faults.end(event.fault);
+        return this.#retryDials();
       case 'attacker':
         return this.#attackers?.of(event.fault)?.wake?.();
       case 'radio':
@@ -347,6 +348,16 @@ export class SimWorld {
         this.#chance.reseed(event.salt);
         this.#reseedNodes();
     }
+  }
+
+  #start(event: Extract<SimEvent, { kind: 'start' }>): void {
+    const wasDark = this.#node(event.node).status === 'dark';
+    this.#lifecycle.start(event);
+    if (wasDark) this.#retryDials();
+  }
+
+  #retryDials(): void {
+    if (this.#options.retriesDials === true) this.#network.retryDials();
   }
 
   get now(): Micros {

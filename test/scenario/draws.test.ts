@@ -13,7 +13,7 @@ test('version 1 is the scenario without the key, also for the ids of hunts and l
   expect([1, 2].map((draws) => wordsWithoutPaths({ name: 'a', draws }, registry))).toEqual([{ name: 'a' }, { name: 'a', draws: 2 }]);
 });
 
-test.each([1, 2])('version %i is written, read again, and given to every node', (version) => {
+test.each([1, 2, 3])('version %i is written, read again, and given to every node', (version) => {
   const scenario = resolved(baseText, [`draws=${version}`]);
   const text = toYaml(scenario, registry);
   expect(text).toContain(`\ndraws: ${version}\n`);
@@ -23,7 +23,7 @@ test.each([1, 2])('version %i is written, read again, and given to every node', 
 });
 
 test('an unknown version is refused at its place', () => {
-  expect(problemsOf(`${baseText}draws: 3\n`)).toEqual([expect.stringMatching(/^base\.yaml:12:1: draws: .*1.*2/u)]);
+  expect(problemsOf(`${baseText}draws: 4\n`)).toEqual([expect.stringMatching(/^base\.yaml:12:1: draws: .*1.*2.*3/u)]);
 });
 
 test("a user's section of that name goes first", () => {

@@ -155,7 +155,8 @@ export async function endSoonAfter(smallest: Smallest, { finding, notes }: { fin
   const momentUs = finding.class === 'stalled' ? await endOfHope(smallest, notes) : finding.at;
   const virtualTimeMaxUs = roundedUp(Math.max(1, 2 * momentUs));
   if (virtualTimeMaxUs >= scenario.virtualTimeMaxUs) return;
-  const faults = scenario.faults.filter(({ trigger }) => trigger.kind !== 'time' || trigger.atUs <= virtualTimeMaxUs);
+  const faults = scenario.faults.filter(({ trigger }) =>
+    (trigger.kind === 'time' ? trigger.atUs : (trigger.sinceUs ?? 0)) <= virtualTimeMaxUs);
   const reseed = scenario.reseed.filter(({ atUs }) => atUs <= virtualTimeMaxUs);
   await smallest.offer({ ...scenario, virtualTimeMaxUs, faults, reseed });
 }

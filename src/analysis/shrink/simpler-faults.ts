@@ -92,6 +92,14 @@ async function plainerRecord(fault: AwaitingFault, smallest: Smallest): Promise<
   if (beforeUs !== undefined) await offer(unending);
   const { atOnce, ...unbounded } = trigger;
   if (atOnce !== undefined) await offer(unbounded);
+  const { occurrence, ...atFirst } = trigger;
+  if (occurrence !== undefined && !(await offer(atFirst))) {
+    await smallestWhole(occurrence, (earlier) => offer({ ...trigger, occurrence: earlier }));
+  }
+  const { sinceUs, ...fromStart } = trigger;
+  if (sinceUs !== undefined && !(await offer(fromStart))) {
+    await rounderNumber(sinceUs, (rounderUs) => offer({ ...trigger, sinceUs: rounderUs }), 'down');
+  }
   for (const [field, value] of Object.entries(trigger.where)) {
     if (typeof value !== 'number' || !Number.isSafeInteger(value) || value <= 1) continue;
     await smallestWhole(value, (number) => offer({ ...trigger, where: { ...trigger.where, [field]: number } }));

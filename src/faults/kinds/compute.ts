@@ -40,9 +40,10 @@ export const compute = defineFault({
   drawn: [{
     // Drawn only on request: adding it to the default kinds would change the faults of every existing seed.
     name: 'compute', number: 12, byNameOnly: true, begins: 'by observation too',
-    draw: ({ name, who }, { draws, strength }) => {
+    draw: ({ name, who }, { draws, strength, version = 1 }) => {
       const percent = draws.between(`${name} fail`, 1, Math.max(1, Math.floor(strength.fail * 100)));
-      return { who, compute: { fail: percent / 100 } };
+      const fail = version < 3 ? percent / 100 : Math.min(percent / 100, strength.fail);
+      return fail === 0 ? undefined : { who, compute: { fail } };
     },
   }],
 });

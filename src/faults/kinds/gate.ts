@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { Micros } from '../../kernel/time.ts';
 import { described } from '../../protocols/quantities.ts';
 import { defineFault } from '../define.ts';
-import { othersThan } from '../drawn-kind.ts';
+import { farSideOf } from '../drawn-kind.ts';
 import type { Selection } from '../faults.ts';
 import { selectorWordsOf } from '../selector-words.ts';
 
@@ -19,7 +19,7 @@ export const gate = defineFault({
   schema: ({ who }) => Schema.Struct({
     from: described(who, 'The senders.'),
     to: described(who, 'The receivers.'),
-  }).annotate({ description: 'Holds application frames one way; the link stays up.' }),
+  }).annotate({ description: 'Holds application frames one way, and drops datagrams; the link stays up.' }),
   read: ({ from, to }, reader) => ({ from: reader.select(from, ['from'], 'from'), to: reader.select(to, ['to'], 'to') }),
   write: ({ from, to }: GateEffect) => ({ from: selectorWordsOf(from), to: selectorWordsOf(to) }),
   concerns: ['from', 'to'],
@@ -29,7 +29,7 @@ export const gate = defineFault({
   drawn: [{
     name: 'gate', number: 6, begins: 'by observation too',
     draw: ({ name, who }, field) => {
-      const others: Selection = { kind: 'nodes', nodes: othersThan(who, field) };
+      const others: Selection = { kind: 'nodes', nodes: farSideOf({ name, who }, field) };
       const [from, to] = field.draws.chance(`${name} outward`, 0.5) ? [who, others] : [others, who];
       return others.nodes.length === 0 ? undefined : { from, to };
     },

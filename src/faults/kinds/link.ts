@@ -1,5 +1,6 @@
 /** Links that lose, delay, hold, break, spoil, double or reorder frames, or carry less. */
 import * as Schema from 'effect/Schema';
+import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { BitsPerSecond, DurationUs, Share, described } from '../../protocols/quantities.ts';
 import { checkSpan, networkSpanUsMax } from '../bounds.ts';
@@ -27,15 +28,15 @@ export const link = defineFault({
     from: described(who, 'The senders.'),
     to: described(who, 'The receivers.'),
     messages: described(optional(Schema.Array(Schema.String)), 'The affected kinds of messages; all by default.'),
-    loss: described(optional(Share), 'Additional loss.'),
+    loss: described(optional(Share), 'Probability of loss; the highest of the network and its faults applies.'),
     delay: described(optional(DurationUs), 'Additional one-way latency.'),
-    hold: described(optional(Schema.Boolean), 'Frames wait until the fault ends; the connection stays up.'),
+    hold: described(optional(Schema.Boolean), 'Frames wait until the fault ends, and datagrams are dropped; the connection stays up.'),
     break: described(optional(Share), 'Probability that a frame breaks its connection.'),
     tamper: described(optional(Share), 'Probability that a frame is altered above the secure channel.'),
     duplicate: described(optional(Share), 'Probability that a datagram arrives twice.'),
     corrupt: described(optional(Share), 'Probability that a datagram is corrupted.'),
     reorder: described(optional(Share), 'Probability that a datagram is delayed, so that later ones overtake it.'),
-    bandwidth: described(optional(BitsPerSecond), 'Replaces the bandwidth.'),
+    bandwidth: described(optional(BitsPerSecond), 'Lowers the bandwidth to this rate.'),
   }).annotate({ description: 'Degrades the links from some nodes to others.' }),
   read: ({ from, to, messages, delay, bandwidth, ...chances }, reader) => {
     const harm: LinkFault = {
@@ -105,18 +106,31 @@ function checkHarm(harm: LinkFault, messages: readonly string[] | undefined, rea
 /** Half of the bad links break no connection. */
 const breakingChance = 0.5;
 
+/** Senders and receivers: two struck roles, or in version 3 a struck role and any role. Empty if there is no link. */
+function drawnEnds(name: string, field: ChaosField): readonly (readonly NodeId[])[] {
+  const { draws, roles, nodesByRole = [], version = 1 } = field;
+  const near = draws.pick(`${name} from`, roles).nodes;
+  if (version < 3) return [near, draws.pick(`${name} to`, roles).nodes];
+  const linked = nodesByRole.filter((nodes) => nodes.some((node) => node !== near[0]));
+  if (linked.length === 0) return [];
+  const far = draws.pick(`${name} to`, linked);
+  return draws.chance(`${name} outward`, 0.5) ? [near, far] : [far, near];
+}
+
 /** Makes links worse between two whole roles. */
-function drawnLink({ name }: DrawnStrike, { draws, strength, roles, transports }: ChaosField): FieldsOf<LinkEffect> {
-  const role = (end: string): Selection => ({ kind: 'nodes', nodes: draws.pick(`${name} ${end}`, roles).nodes });
+function drawnLink({ name }: DrawnStrike, field: ChaosField): FieldsOf<LinkEffect> | undefined {
+  const { draws, strength, transports, version = 1 } = field;
+  const [from, to] = drawnEnds(name, field);
+  if (from === undefined || to === undefined) return undefined;
   const share = (what: string, greatest: number): number => Math.floor(draws.uniform(`${name} ${what}`) * greatest * 1_000) / 1_000;
   const loss = share('loss', strength.loss);
   const breaking = transports.has('stream') && draws.chance(`${name} breaks`, breakingChance) ? share('break', strength.break) : 0;
-  const datagrams = transports.has('datagram') ? (['duplicate', 'reorder', 'corrupt'] as const) : [];
+  const datagrams = transports.has('datagram') ? ['duplicate', 'reorder', ...(version < 3 ? ['corrupt'] : [])] : [];
   const harm: LinkFault = {
     delayUs: draws.between(`${name} delay`, 0, strength.delay),
     ...(loss > 0 ? { loss } : {}),
     ...(breaking > 0 ? { break: breaking } : {}),
     ...Object.fromEntries(datagrams.map((key) => [key, share(key, strength.loss)])),
   };
-  return { from: role('from'), to: role('to'), link: harm };
+  return { from: { kind: 'nodes', nodes: from }, to: { kind: 'nodes', nodes: to }, link: harm };
 }

@@ -4,7 +4,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { defineFault } from '../define.ts';
 import type { FaultReader } from '../define.ts';
-import { othersThan } from '../drawn-kind.ts';
+import { farSideOf } from '../drawn-kind.ts';
 import type { ChaosField, DrawnStrike } from '../drawn-kind.ts';
 import type { Selection } from '../faults.ts';
 import { selectorWordsOf } from '../selector-words.ts';
@@ -58,12 +58,12 @@ function drawnPartition({ name, who }: DrawnStrike, field: ChaosField): { readon
   const { draws, roles, struck } = field;
   if (who.kind === 'state') {
     // The last side that names a node is its side.
-    return { sides: [{ kind: 'nodes', nodes: struck }, who] };
+    return { sides: [{ kind: 'nodes', nodes: farSideOf({ name, who }, field) }, who] };
   }
   const free = new Set(roles.filter(({ atOnceMax }) => atOnceMax === Infinity).flatMap(({ nodes }) => nodes));
   const company = new Set(struck.filter((node) => free.has(node) && draws.chance(`${name} with ${node}`, companyChance)));
   const side = struck.filter((node) => who.nodes.includes(node) || company.has(node));
-  const others = othersThan({ kind: 'nodes', nodes: side }, field);
+  const others = farSideOf({ name, who: { kind: 'nodes', nodes: side } }, field);
   if (others.length === 0) return undefined;
   return { sides: [{ kind: 'nodes', nodes: others }, { kind: 'nodes', nodes: side }] };
 }

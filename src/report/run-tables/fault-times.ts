@@ -2,7 +2,7 @@
  * Finds when each fault of a run began and ended, and what it affected.
  *
  * The trace contains only the effects of faults. A fault with a time as its trigger begins then; one that
- * waits for an observation begins when the first such observation was made, as in the fault engine
+ * waits for an observation begins when that observation was made, as in the fault engine
  * (faults/fault-engine). Adversaries are listed like faults, under the id of the entry that made them
  * adversaries.
  */
@@ -10,6 +10,7 @@ import { isOverAtOnce } from '../../faults/effects.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { faultWords } from '../../faults/naming.ts';
 import { faultKindNamed, faultKindOf } from '../../faults/registry.ts';
+import { TriggerMatches } from '../../faults/trigger-matches.ts';
 import type { TraceRecord } from '../../judge/trace-reader.ts';
 import { compareText, inIdOrder } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -52,6 +53,7 @@ export class FaultTimes implements RunReader {
   readonly #endUs: Micros;
   readonly #byzantine: ReadonlySet<string>;
   readonly #triggered = new Map<string, Micros>();
+  readonly #matches = new TriggerMatches();
   readonly #hits = new Map<string, Hits>();
   /** Effects that charts show as a state of the node, such as pauses; effects on single frames are only counted. */
   readonly lastingHits: FaultHit[] = [];
@@ -67,9 +69,7 @@ export class FaultTimes implements RunReader {
     if (this.#byzantine.has(node)) return;
     for (const { id, trigger } of this.#scenario.faults) {
       if (trigger.kind !== 'record' || trigger.record !== kind || this.#triggered.has(id)) continue;
-      const fits = Object.entries(trigger.where).every(([field, value]) => data[field] === value);
-      const inTime = trigger.beforeUs === undefined || at <= trigger.beforeUs;
-      if (fits && inTime) this.#triggered.set(id, at + trigger.offsetUs);
+      if (this.#matches.fires(id, trigger, data, at)) this.#triggered.set(id, at + trigger.offsetUs);
     }
   }
 

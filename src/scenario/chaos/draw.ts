@@ -11,7 +11,7 @@ import { effectOf } from '../../faults/effects.ts';
 import type { Fault, FaultEffect, Selection, Trigger } from '../../faults/faults.ts';
 import { assert } from '../../kernel/assert.ts';
 import { childKey, drawUniform, purposes } from '../../kernel/draws.ts';
-import type { DrawKey } from '../../kernel/draws.ts';
+import type { DrawKey, DrawsVersion } from '../../kernel/draws.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -29,6 +29,9 @@ type Manner = 'anybody' | 'the same' | 'by state' | 'by state at observations';
 const stands = ({ begins }: ChaosKind): boolean => begins === 'with chaos';
 const mayAwait = ({ begins }: ChaosKind): boolean => begins === 'by observation too';
 
+/** Which observation of its kind begins a strike. */
+type Match = Pick<Extract<Trigger, { kind: 'record' }>, 'where' | 'occurrence' | 'sinceUs'>;
+
 /** When a strike begins, how long it lasts, and whether it is a death. */
 interface Begun {
   readonly trigger: Trigger;
@@ -36,21 +39,26 @@ interface Begun {
   readonly dies: boolean;
 }
 
-/** Strikes at observations are brief, so that many rounds can have one. */
+/** Before version 3, strikes at observations are brief, so that many rounds can have one. */
 const awaitedLastingUsMax: Micros = 1_000_000;
 /** How often a strike begins at an observation, in the manners that leave it open. */
 const awaitingChance = { anybody: 0.25, 'the same': 0.5 } as const;
+/** Bounds of the occurrence that a strike awaits. Low ones are likelier, since an observation may be rare. */
+const occurrenceBounds = { fromStart: [1, 4, 16, 64], fromDrawnTime: [1, 1, 4, 16] } as const;
 /** How often a crash that may be a death is one. */
 const deathChance = 0.15;
 
 /** The faults of the seed whose key the context holds, in the order of their numbers. None is timed before `fromUs`. */
-export function drawChaos(plan: ChaosPlan, context: ResolveContext, fromUs: Micros = 0): Fault[] {
-  return new Drawing(plan, context, fromUs).faults();
+export function drawChaos(
+  plan: ChaosPlan, context: ResolveContext, fromUs: Micros = 0, version: DrawsVersion = 1,
+): Fault[] {
+  return new Drawing(plan, context, fromUs, version).faults();
 }
 
 class Drawing {
   readonly #plan: ChaosPlan;
   readonly #fromUs: Micros;
+  readonly #version: DrawsVersion;
   readonly #draws: ChaosDraws;
   readonly #field: ChaosField;
   readonly #kinds: readonly ChaosKind[];
@@ -59,10 +67,11 @@ class Drawing {
   readonly #sameNodes = new Map<string, readonly NodeId[]>();
   readonly #awaited = new Set<string>();
 
-  constructor(plan: ChaosPlan, context: ResolveContext, fromUs: Micros) {
+  constructor(plan: ChaosPlan, context: ResolveContext, fromUs: Micros, version: DrawsVersion) {
+    this.#version = version;
     this.#fromUs = fromUs;
     this.#plan = plan;
-    this.#draws = new ChaosDraws(context.key);
+    this.#draws = new ChaosDraws(context.key, version);
     this.#kinds = this.#swarm();
     this.#field = {
       draws: this.#draws,
@@ -70,6 +79,8 @@ class Drawing {
       roles: plan.roles,
       struck: inIdOrder(plan.roles.flatMap(({ nodes }) => nodes)),
       all: allNodes(context),
+      nodesByRole: [...context.nodes.values()],
+      version,
       transports: new Set([...context.vocabulary.protocols.values()].map(({ transport }) => transport)),
     };
     this.#occupied = new Map(plan.roles.map(({ role, atOnceMax }) => [role, new Occupancy(atOnceMax)]));
@@ -177,24 +188,43 @@ class Drawing {
     return { trigger, forUs, dies };
   }
 
-  /** A strike at an observation of a drawn round; of those by state, one a round. */
+  /** A strike at an observation, unless none is left to await. */
   #atObservation(name: string, { role, atOnceMax }: StruckRole, manner: Manner, kind: ChaosKind): Begun | undefined {
-    const { records, rounds, untilUs, recoveryUs } = this.#plan;
+    const { records, untilUs, recoveryUs, lastingUs } = this.#plan;
     const record = this.#draws.pick(`${name} record`, records);
-    const round = rounds === null ? null : this.#draws.between(`${name} round`, rounds.min, rounds.max);
-    const moment = `${role} ${round === null ? record : `round ${round}`}`;
-    if (manner === 'by state at observations' && this.#awaited.has(moment)) return undefined;
     const soon = this.#draws.between(`${name} soon`, 1, 60_000);
     const offsetUs = this.#draws.pick(`${name} offset`, [0, soon, this.#draws.between(`${name} later`, 1, 500_000)]);
-    const forUs = this.#lasting(name, awaitedLastingUsMax);
+    const longestUs = Math.max(lastingUs.min, Math.floor((untilUs - this.#fromUs) / 2));
+    const forUs = this.#lasting(name, this.#version < 3 ? awaitedLastingUsMax : longestUs);
     const beforeUs = untilUs - offsetUs - forUs;
     if (beforeUs < 0) return undefined;
-    this.#awaited.add(moment);
-    const where = round === null ? {} : { [rounds!.field]: round };
+    const match = this.#version < 3 ? this.#firstOfRound(name, role, manner, record) : this.#anyMatch(name, beforeUs);
+    if (match === undefined) return undefined;
     // Rounds may follow each other faster than strikes end, and the struck nodes are known only then.
     const isOpen = manner === 'by state at observations' && atOnceMax < Infinity;
     const atOnce = { nodes: atOnceMax, forUs: forUs + (stopsNodes(kind) ? recoveryUs : 0) };
-    return { trigger: { kind: 'record', record, where, offsetUs, beforeUs, ...(isOpen ? { atOnce } : {}) }, forUs, dies: false };
+    const trigger: Trigger = { kind: 'record', record, ...match, offsetUs, beforeUs, ...(isOpen ? { atOnce } : {}) };
+    return { trigger, forUs, dies: false };
+  }
+
+  /** The first observation of a drawn round, or of the run if no role counts rounds. Strikes by state take one a round. */
+  #firstOfRound(name: string, role: string, manner: Manner, record: string): Match | undefined {
+    const { rounds } = this.#plan;
+    const round = rounds === null ? null : this.#draws.between(`${name} round`, rounds.min, rounds.max);
+    const moment = `${role} ${round === null ? record : `round ${round}`}`;
+    if (manner === 'by state at observations' && this.#awaited.has(moment)) return undefined;
+    this.#awaited.add(moment);
+    return { where: round === null ? {} : { [rounds!.field]: round } };
+  }
+
+  /** Any occurrence of an observation: a drawn time reaches the late ones, and a drawn count those within a burst. */
+  #anyMatch(name: string, beforeUs: Micros): Match | undefined {
+    if (beforeUs < this.#fromUs) return undefined;
+    const isFromStart = this.#draws.chance(`${name} from the start`, 0.5);
+    const sinceUs = isFromStart ? this.#fromUs : this.#draws.between(`${name} since`, this.#fromUs, beforeUs);
+    const bound = this.#draws.pick(`${name} bound`, occurrenceBounds[isFromStart ? 'fromStart' : 'fromDrawnTime']);
+    const occurrence = this.#draws.between(`${name} occurrence`, 1, bound);
+    return { where: {}, ...(occurrence > 1 && { occurrence }), ...(sinceUs > 0 && { sinceUs }) };
   }
 }
 
@@ -203,9 +233,11 @@ class Drawing {
 export class ChaosDraws implements StrikeDraws {
   /** What further keys are derived from. */
   readonly key: DrawKey;
+  readonly #version: DrawsVersion;
 
   /** `run` is the key of seed and salt. */
-  constructor(run: DrawKey) {
+  constructor(run: DrawKey, version: DrawsVersion = 1) {
+    this.#version = version;
     this.key = childKey(run, 'chaos');
   }
 
@@ -216,7 +248,8 @@ export class ChaosDraws implements StrikeDraws {
 
   /** A whole number from `min` to `max`, both included; `min` where they are the wrong way round. */
   between(name: string, min: number, max: number): number {
-    return min + Math.floor(this.uniform(name) * Math.max(1, max - min + 1));
+    const width = this.#version < 3 ? max - min : Math.floor(max - min); // A bound of strength may be a fraction.
+    return min + Math.floor(this.uniform(name) * Math.max(1, width + 1));
   }
 
   chance(name: string, probability: number): boolean {

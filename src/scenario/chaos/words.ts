@@ -76,7 +76,7 @@ const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1, { expected: 'at 
 const Factor = Schema.Finite.check(Schema.isBetween({ minimum: 1, maximum: 1_000_000 }, { expected: 'a factor from 1 to 1000000' }));
 
 const strengthWords: Schema.Codec<Strength, unknown> = Schema.Struct({
-  loss: withDefault(Share, '30%').annotateKey(about('Most loss of a bad link.')),
+  loss: withDefault(Share, '30%').annotateKey(about('Most loss of a bad link, and most duplication and reordering.')),
   delay: withDefault(DurationUs, '300ms').annotateKey(about('Longest delay that a bad link adds.')),
   break: withDefault(Share, '2%')
     .annotateKey(about('Greatest chance that a frame breaks its connection; half of the bad links break none.')),
@@ -93,10 +93,10 @@ export function chaosWords(roleNames: readonly string[]) {
     Schema.Struct(Object.fromEntries(roleNames.map((role) => [role, optional(schema)])))
       .annotate({ title: 'role', description: text });
   return Schema.Struct({
-    until: DurationUs.annotateKey(about('The end of the safety phase: every drawn fault but a death is over by then.')),
+    until: DurationUs.annotateKey(about('The end of the safety phase: every drawn fault but a death or a clock jump is over by then.')),
     atOnce: ofRoles(
       Schema.Union([Count, Schema.Literal('all')]).annotate({ expected: 'a number of nodes, or all' }),
-      'How many nodes of a role are struck at one time, at most. Roles that are not named are left alone.',
+      'How many nodes of a role are struck at one time, at most. Other roles lose only links to these.',
     ),
     kinds: optional(Schema.Array(Schema.Literals(chaosKinds().map(({ name }) => name)).annotate({ title: 'kind of fault' })))
       .annotateKey(about('What may be drawn; everything but lyingSync and compute when left out.')),
@@ -108,7 +108,7 @@ export function chaosWords(roleNames: readonly string[]) {
       .annotateKey(about('How long after its restart a node still counts as struck.')),
     dead: optional(ofRoles(Count, 'How many nodes of a role may stay dead for good.')),
     aim: optional(ofRoles(Schema.String, 'A state of a role: some seeds strike the nodes that are in it.')),
-    at: optional(Schema.Array(Schema.String)).annotateKey(about('Observations at which some faults begin, of a drawn round.')),
+    at: optional(Schema.Array(Schema.String)).annotateKey(about('Observations at which some faults begin.')),
     buggify: optional(Share).annotateKey(about('The share of buggify points that are enabled in a run; none when left out.')),
     strength: withDefault(strengthWords, {}).annotateKey(about('Upper bounds on the strength of drawn faults.')),
   }).annotate({ description: 'Faults that each seed draws for itself.' });
