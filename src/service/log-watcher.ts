@@ -94,11 +94,12 @@ export class LogWatcher implements NodeWatcher {
 
   /** The host's own observations, repeated ones of an actor, and private ones of a confidential role are logged at level `debug`. */
   #tellObserved({ kind, data }: Extract<JournalEntry, { entry: 'observed' }>): void {
+    const isPrivate = this.#isConfidential && !this.#logged.includes(kind);
+    if (typeof data['warning'] === 'string' && !isPrivate) this.#warn(data['warning']);
     if (!this.#log.takes('info')) return;
     const words = valueToJson(data);
     const isNews = this.#noted.get(kind) !== words;
     this.#noted.set(kind, words);
-    const isPrivate = this.#isConfidential && !this.#logged.includes(kind);
     const level = kind.startsWith('world-') || !isNews || isPrivate ? 'debug' : 'info';
     if (!this.#log.takes(level)) return;
     const frame = this.#input === undefined ? undefined : frameOfInput(this.#node, this.#input);

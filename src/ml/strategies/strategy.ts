@@ -23,6 +23,8 @@ export const Strategy = Schema.Struct({
   averagePersonal: Schema.Boolean,
   /** The total number of training samples of all workers. */
   samples: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)),
+  /** The share of them that a round is taken to merge, where aggregators cannot count it. */
+  share: Schema.optionalKey(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 }))),
 });
 export type Strategy = typeof Strategy.Type;
 

@@ -22,6 +22,7 @@ import { prepareSecureSum, SecureSumWords } from '../secure-sum/options.ts';
 import type { SecureSumOptions } from '../secure-sum/options.ts';
 import { workersPerRound } from '../training/participation.ts';
 import type { SelectionOptions } from '../training/participation.ts';
+import type { EnrolledWeights } from './enrolled-weights.ts';
 
 const optional = <Word extends Schema.Top>(word: Word, description: string): Schema.optionalKey<Word> =>
   Schema.optionalKey(word).annotateKey({ description });
@@ -59,6 +60,10 @@ const ConsentWords = Schema.Struct({
     withDefault(Schema.Literals(['dealt', 'enrolled']), 'dealt'),
     'dealt: shares of the data set, with made-up persons. enrolled: what `orrery privacy enrol` stored at each deployed worker.',
   ),
+  rowsAt: optional(
+    Schema.Record(Schema.String, Positive.check(Schema.isLessThanOrEqualTo(1_000_000_000))),
+    "Of enrolled rows: how many each worker has, by its id. It limits the worker's weight; by default to 131,071 / workers.",
+  ),
   rowsPerPerson: optional(Positive, "Of dealt rows: by default 1 under dp-sgd, and otherwise a worker's whole share."),
   retention: optional(DurationUs, 'Of dealt rows: how long the made-up consents last; by default a year.'),
   withdrawals: optional(Schema.Array(Withdrawal).check(Schema.isMaxLength(1_000)), 'Of dealt rows: persons who revoke their consent.'),
@@ -70,7 +75,7 @@ export const privateWords = {
   consent: optional(ConsentWords, 'Workers keep rows encrypted for each person, and train only on those that a consent covers.'),
 } as const;
 
-type PrivateWords = Schema.Struct.Type<typeof privateWords>;
+export type PrivateWords = Schema.Struct.Type<typeof privateWords>;
 
 export type ConsentOptions = typeof ConsentWords.Type;
 
@@ -89,6 +94,8 @@ export type PrivateOptions = {
   readonly secureAggregation?: SecureSumOptions;
   readonly privacy?: PrivacyOptions;
   readonly consent?: ConsentOptions;
+  /** Only where updates are weighed by enrolled rows. */
+  readonly enrolledWeights?: EnrolledWeights;
 };
 
 /** Whether a node's configuration, or the sections of a scenario, have any of these keys. */

@@ -29,6 +29,7 @@ export const privateTrainingProtocol = defineProtocol({
     'round-skipped': 'a round ends with the model as it was, and why',
     'rows-opened': 'a worker decrypted the rows of these persons for a round',
     'budget-charged': 'a worker charged a round to its persons; epsilon is the most that one of them has spent',
+    'weight-limited': 'a worker has more enrolled rows than its update may weigh',
     'release-refused': 'a worker releases nothing in a round, and why',
     'consent-revoked': 'persons of a worker revoked their consent',
     'rows-deleted': 'a worker destroyed the keys of persons',

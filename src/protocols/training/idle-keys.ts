@@ -31,4 +31,12 @@ export const idleRuleKeys: readonly IdleKeys[] = [
   ),
 ];
 
-export const idleTrainingKeys: readonly IdleKeys[] = [...idleLearningKeys, ...idleRuleKeys];
+export const idleTrainingKeys: readonly IdleKeys[] = [
+  ...idleLearningKeys,
+  ...idleRuleKeys,
+  onlyWith('consent.rows', ['enrolled'], ['consent.rowsAt']),
+  idleIf(
+    ['consent.rowsAt'], ({ at }) => at('privacy.mechanism') === 'dp-fedavg' || at('model') === 'bowl',
+    'all workers weigh the same under dp-fedavg and with the quadratic model',
+  ),
+];

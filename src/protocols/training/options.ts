@@ -37,6 +37,7 @@ import {
 } from './strategy.ts';
 import type { StrategyOptions } from './strategy.ts';
 import { trainerProgram, trainerWords } from './trainer.ts';
+import { prepareWeighing, weighingAdvice, withShareOfRound } from './weighing.ts';
 
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
@@ -128,9 +129,8 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
   const samplesIn = (data: BlobRef): number => decodeDataset(written.get(data.blob)!, 'training set').labels.length;
   const read = ({ blob }: BlobRef): Uint8Array => written.get(blob)!;
   const workers = input.counts['worker'] ?? 0;
-  // Aggregators do not know how many rows a worker's owner enrolled, so all such workers weigh the same.
-  if (words.consent?.rows === 'enrolled') learning.samplesEach = 1;
-  const strategy = prepareStrategy(words, learning, input, samplesIn);
+  const weighing = prepareWeighing(words, learning, input);
+  const strategy = withShareOfRound(prepareStrategy(words, { ...learning, ...weighing }, input, samplesIn), words, weighing, workers);
   const compressed = prepareCompression(words, { model: learning.model, ...strategy });
   const secrecy = isPrivate({ training: section }) && preparePrivate(words, {
     ...learning, workers, vectors: vectorsOfUpdate(strategy), keepsState: keepsWorkerState(strategy),
@@ -138,7 +138,7 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
   });
   learning.aggregate = prepareAggregation(words, { ...words, ...learning }, updatesPerRound(words, workers), { ...input, read });
   const { compression: _, ...rest } = section;
-  return { ...rest, ...learning, ...strategy, ...prepareParticipation(words, input), ...secrecy, ...compressed };
+  return { ...rest, ...learning, ...weighing, ...strategy, ...prepareParticipation(words, input), ...secrecy, ...compressed };
 }
 
 /** How many updates the rule gets. Behind masks, each is the mean of a group. */
@@ -167,7 +167,7 @@ export const trainingSection: SectionDefinition = {
   advise: (section, counts) => {
     const words = section as unknown as Words;
     const perRound = workersPerRound(words, counts['worker'] ?? 0);
-    const ofRule = aggregationAdvice(words, perRound);
+    const ofRule = [...aggregationAdvice(words, perRound), ...weighingAdvice(words)];
     return [...learningAdvice(words), ...partitionAdvice(words), ...strategyAdvice(words), ...ofRule, ...privateAdvice(words)];
   },
   switches: { MOCK_DP: ['privacy', 'mock'] },

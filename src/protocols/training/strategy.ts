@@ -57,7 +57,7 @@ export const strategyWords = {
   clientTest: optional(Share, 'Share of its data that each worker holds out of training, for clientMetrics.'),
 } as const;
 
-type StrategyWords = Schema.Struct.Type<typeof strategyWords>;
+export type StrategyWords = Schema.Struct.Type<typeof strategyWords>;
 
 /** What a prepared section has in place of the `strategy` option. */
 export interface StrategyOptions {
@@ -106,7 +106,7 @@ export function prepareStrategy(
   return { strategy, serverRate: words.serverRate ?? definition.serverRate ?? 1 };
 }
 
-function choiceOf({ strategy = 'fedavg' }: StrategyWords): Readonly<Record<string, string | number>> {
+export function choiceOf({ strategy = 'fedavg' }: StrategyWords): Readonly<Record<string, string | number>> {
   return typeof strategy === 'string' ? { name: strategy } : strategy;
 }
 

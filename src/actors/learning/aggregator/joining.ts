@@ -17,6 +17,7 @@ import { quorumOf } from '../../../protocols/training/rules.ts';
 import { isUnderWay, paceAfter, sentNow } from '../../../protocols/training/transfers.ts';
 import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
 import { beat, firstPulse } from '../../../protocols/membership/suspicion.ts';
+import { enrolledWeightOf } from '../../../protocols/private-training/enrolled-weights.ts';
 import { record, reject, send } from '../../define.ts';
 import { putRow, rowsIn, sizeOf } from '../roster-tree.ts';
 import { rosterOf, rowOf, withRow } from '../roster.ts';
@@ -149,8 +150,11 @@ export const takeShare = step((draft, event) => {
 function giveShare(draft: Draft, worker: NodeId, { shard, samples }: Share): void {
   const row = rowOf(draft.context.workers, worker);
   if (row === undefined || row.cut !== 'underWay') return;
-  update(draft, { ...row, cut: 'known', shard, samples: draft.context.options.samplesEach ?? samples });
-  if (samples === 0) {
+  const { enrolledWeights, samplesEach = samples, consent } = draft.context.options;
+  const weightMax = enrolledWeights === undefined ? samplesEach : enrolledWeightOf(enrolledWeights, worker);
+  update(draft, { ...row, cut: 'known', shard, samples: weightMax });
+  // A worker with enrolled rows does not train on its share of the public data.
+  if (samples === 0 && consent?.rows !== 'enrolled') {
     refuseShare(draft, worker, row.asked?.attempt ?? 0);
     dismiss(draft, worker);
   } else {

@@ -9,9 +9,10 @@ import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import type { TrainResult } from '../../../ml/tasks/local-training.ts';
+import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/private-training/enrolled-weights.ts';
 import { selectionNeedsMetrics } from '../../../protocols/training/options.ts';
 import { act, compute, record, save } from '../../define.ts';
-import type { Effects } from '../../define.ts';
+import type { Effects, IssuedCommand } from '../../define.ts';
 import { basisOf, isPrivate, trainedKey } from './context.ts';
 import type { TrainedRound, WorkerContext, WorkerEvent } from './context.ts';
 
@@ -47,6 +48,18 @@ const finite = (figures: Readonly<Record<string, number>>): Record<string, numbe
 
 const trainedOf = ({ trained }: WorkerContext): TrainedRound => present(trained, 'the result of a training');
 
+/** The weight of an update from so many rows, and an observation if not all of them count. */
+function weigh({ options, presence: { self } }: WorkerContext, rows: number): { weight: number; commands: IssuedCommand[] } {
+  const { enrolledWeights, samplesEach = rows } = options;
+  if (enrolledWeights === undefined) return { weight: samplesEach, commands: [] };
+  const counted = rowsMaxOf(enrolledWeights, self);
+  const warning = `only ${counted} of ${rows} enrolled rows count in the mean: state them in training.consent.rowsAt`;
+  return {
+    weight: enrolledWeightOf(enrolledWeights, self, rows),
+    commands: rows > counted ? [record('weight-limited', { rows, counted, warning })] : [],
+  };
+}
+
 export const takeTrained = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'computed') return {};
   const { options, round, weights, opened } = context;
@@ -56,8 +69,9 @@ export const takeTrained = act<WorkerContext, WorkerEvent>(({ context, event }) 
   const figures = finite({ rate: hyperparametersOf(options, round).rate, loss, ...metrics });
   const basis = options.secureAggregation && { basis: basisOf(context) };
   const tag = numerics === undefined ? {} : { numerics };
-  const trained = { round, update, samples: options.samplesEach ?? samples, kept, figures, toEvaluate, ...basis, ...tag };
-  return { context: opened === undefined ? { trained } : { trained, opened: null } };
+  const { weight, commands } = weigh(context, samples);
+  const trained = { round, update, samples: weight, kept, figures, toEvaluate, ...basis, ...tag };
+  return { context: opened === undefined ? { trained } : { trained, opened: null }, commands };
 });
 
 // Evaluating.
