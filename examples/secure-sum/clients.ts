@@ -5,12 +5,12 @@ import { scenarioSignatures } from '../../src/crypto/scenario-keys.ts';
 import { standInPrimitives } from '../../src/crypto/stand-in-primitives.ts';
 import { Vault } from '../../src/crypto/vault.ts';
 import type { VaultEntry } from '../../src/crypto/vault.ts';
-import { blobsForActs, seededBytes } from '../../src/host/vault-ports.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { toHex } from '../../src/kernel/bytes.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import type { Value } from '../../src/kernel/codec.ts';
-import { numberedKey, seedKey } from '../../src/kernel/draws.ts';
+import { drawWord, numberedKey, seedKey } from '../../src/kernel/draws.ts';
+import type { DrawKey } from '../../src/kernel/draws.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
 import type { VaultCall } from '../../src/kernel/vault.ts';
 import {
@@ -28,6 +28,10 @@ export type Seats = number;
 
 export const seatsIn = (seats: Seats): number[] => [0, 1, 2, 3, 4, 5].filter((seat) => (seats >> seat) & 1);
 export const seatsText = (seats: Seats): string => `{${seatsIn(seats).join(', ')}}`;
+
+/** Insecure entropy that follows from a key, so that every search meets the same states. */
+const seededBytes = (key: DrawKey, length: number): Uint8Array =>
+  Uint8Array.from({ length }, (_, index) => drawWord(key, index >> 2) >>> (8 * (index % 4)));
 
 export interface Setting {
   readonly options: SecureSumOptions;
@@ -108,7 +112,7 @@ export class Clients {
           return standInPrimitives.seal(...input);
         },
       },
-      blobs: blobsForActs(this.#blobs),
+      blobs: { read: (ref) => this.#blobs.get(ref), write: (bytes) => this.#blobs.put(bytes) },
       signatures: setting.bug === 'trusting' ? { ...signatures, verify: () => true } : signatures,
       random: (bytes) => seededBytes(numberedKey(seedKey(seat, 0), this.#entropy.sum, (this.#entropy.draws += 1)), bytes),
     }));
