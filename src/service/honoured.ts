@@ -30,11 +30,17 @@ export function liveRefusals(
   return refusals.map((refusal) => `${refusal}. The world sim can do it.`);
 }
 
-/** The sections that `orrery run` accepts in every world, but that are unsafe on a real network. */
+/**
+ * The settings that no live world can apply, and the sections that `orrery run` accepts in every world, but that are
+ * unsafe on a real network. Faults are no obstacle, because a deployed node has no fault injector.
+ */
 export function deploymentProblems({ scenario, registry, place }: Extract<Loaded, { kind: 'loaded' }>): Problem[] {
   const counts = Object.fromEntries(Object.entries(scenario.nodes).map(([role, { length }]) => [role, length]));
-  return Object.entries(scenario.sections).flatMap(([key, section]) => {
+  const unsafe = Object.entries(scenario.sections).flatMap(([key, section]) => {
     const message = registry.sections.get(key)?.undeployable?.(section, counts);
     return message === undefined ? [] : [{ ...place([key]), message }];
   });
+  const refusals = liveRefusals({ ...scenario, world: 'tcp', faults: [] }, registry.adversaries, registry.roles);
+  const at = { file: place([]).at.file };
+  return [...refusals.map((message) => ({ at, path: '', message })), ...unsafe];
 }

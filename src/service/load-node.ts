@@ -28,7 +28,7 @@ import type { Problem } from '../scenario/problems.ts';
 import { wordsWithoutPaths } from '../scenario/registry.ts';
 import { ownRolesOf, roleFilesOf } from '../scenario/role-files.ts';
 import type { OwnRole } from '../scenario/role-files.ts';
-import { deploymentProblems, liveRefusals } from './honoured.ts';
+import { deploymentProblems } from './honoured.ts';
 import { attachedFor, castOf, wallClock } from './live-network.ts';
 import type { LiveNetwork } from './live-network.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
@@ -40,6 +40,7 @@ import { readRoster } from './roster.ts';
 import { readNetworkKey } from './secret-file.ts';
 import { workOf } from './work.ts';
 import type { Program } from '../scenario/programs.ts';
+import { unappliedKeyNotes } from './unapplied-keys.ts';
 
 export interface LoadedNode {
   readonly network: LiveNetwork;
@@ -80,7 +81,7 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
   const loaded = await loadScenario({ file, overrides: set, systems, variables, ...(seed === undefined ? {} : { seed }) });
   if (loaded.kind === 'refused') return loaded;
   const { scenario, registry, place } = loaded;
-  const problems = [...refusalsOf(loaded, file), ...deploymentProblems(loaded)];
+  const problems = deploymentProblems(loaded);
   const read = await readRoster(roster, scenario.nodes);
   if (read.kind === 'refused') problems.push(...read.problems);
   const data = await readSupplies(loaded, id, { file, dataFolders });
@@ -109,7 +110,7 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
     const specification = castOf(network).get(id)!;
     const unfit = await whyUnfit(loaded, specification);
     if (unfit !== null) return refused({ at: { file }, path: '', message: unfit });
-    const notes = [...loaded.notes, ...data.notes, ...faultNotes(loaded)];
+    const notes = [...loaded.notes, ...data.notes, ...unappliedKeyNotes(loaded, 'deployment')];
     const run = networkId(wordsWithoutPaths(loaded.words, registry), scenario.seed, read.peers);
     const code = codeId(roleFilesOf(scenario, file)).slice(0, 12);
     const [ownRoles, program] = [ownRolesOf(scenario, file), data.program];
@@ -121,22 +122,11 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
   }
 }
 
-/** Settings that no live world can apply. Faults are ignored, because a deployed node has no fault injector. */
-function refusalsOf({ scenario, registry }: LoadedScenario, file: string): Problem[] {
-  const refusals = liveRefusals({ ...scenario, world: 'tcp', faults: [] }, registry.adversaries, registry.roles);
-  return refusals.map((message) => ({ at: { file }, path: '', message }));
-}
-
 async function whyUnfit({ scenario }: LoadedScenario, { id, role, config }: NodeSpecification): Promise<string | null> {
   if (role.whyUnfit === undefined) return null;
   const stated = scenario.weather.devices?.find(({ nodes }) => nodes.includes(id))?.model.memoryBytes ?? Infinity;
   const memoryBytes = Math.min(stated, (await readMachine()).memoryBytes ?? Infinity);
   return role.whyUnfit(config, id, memoryBytes === Infinity ? null : memoryBytes);
-}
-
-function faultNotes({ scenario }: LoadedScenario): string[] {
-  if (scenario.faults.length === 0) return [];
-  return ['The faults of the scenario are not injected into a deployed node.'];
 }
 
 /**

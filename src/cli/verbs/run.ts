@@ -56,6 +56,10 @@ export async function runScenario(file: string, flags: RunFlags, { terminal, eng
   if (loaded.kind === 'refused') return endInvalid(request, undefined, loaded.problems.map(problemText));
   for (const note of loaded.notes) terminal.words(note);
   refuseInapplicableFlags(loaded.scenario.world, flags);
+  if (loaded.scenario.world !== 'sim') {
+    const { unappliedKeyNotes } = await import('../../service/unapplied-keys.ts');
+    for (const note of unappliedKeyNotes(loaded, 'run')) terminal.words(note);
+  }
   observer?.loaded(loaded);
   const folders = dataFoldersOf(terminal.environment);
   const reading = { mounted: earlier, fresh: flags.keptAnswers !== true, signal: terminal.interrupted, tell: terminal.words };

@@ -23,6 +23,7 @@ import { problemText } from '../../scenario/problems.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import { liveRefusals } from '../../service/honoured.ts';
 import { nodeIdsOf } from '../../service/roster.ts';
+import { unappliedKeyNotes } from '../../service/unapplied-keys.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { scenarioFile, shownPath } from '../scenario-names.ts';
 import type { SoakFlags } from '../soak-command.ts';
@@ -108,6 +109,7 @@ async function networkOf(file: string, { flags, seed, durationUs, systems, termi
     const advice = 'name an observation that its work records, by --work KIND or by "sometimes: KIND" under expect';
     throw new CommandRefused(`${file}: a network that stands still is flat too, so a soak must see its progress; ${advice}`);
   }
+  for (const note of [...loaded.notes, ...unappliedKeyNotes(loaded, 'soak')]) terminal.words(note);
   const reading = { fresh: true, signal: terminal.interrupted, tell: terminal.words };
   const data = await readDataFiles(scenario, registry, loaded.place, dataFoldersOf(terminal.environment), reading);
   if (data.kind === 'refused') throw refused(data.problems);
