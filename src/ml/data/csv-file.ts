@@ -9,13 +9,14 @@ import { compareText } from '../../kernel/ids.ts';
 import { classesMax, DatasetRefused } from './dataset.ts';
 import type { NamedFile } from './dataset.ts';
 import type { Gunzip } from './datasets.ts';
+import { notesOnNegativeLabels } from './negative-labels.ts';
 import type { OwnOptions } from './own-options.ts';
 import { fewOf } from './own-samples.ts';
 import type { DataFile, OwnSamples } from './own-samples.ts';
 import type { LabelledTable } from './standardised-features.ts';
 import { otherText } from './table/cells.ts';
 import type { TableCells } from './table/cells.ts';
-import { columnsOf, gapsOf } from './table/columns.ts';
+import { columnsOf, gapsOf, withCategoriesIn } from './table/columns.ts';
 import type { Columns } from './table/columns.ts';
 import type { Layout } from './table/layout.ts';
 import type { TableOptions, TableReading } from './table/reading.ts';
@@ -37,16 +38,17 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   const table = readTable(name, files, options, gunzip);
   const { cells, layout, encoding, decimal, outputs, client, trainingRows } = table;
   const hasTargets = options.predict === 'numbers';
-  const columns = columnsOf(cells, layout, options, client === undefined ? outputs : [...outputs, client]);
+  const ofAllRows = columnsOf(cells, layout, options, client === undefined ? outputs : [...outputs, client]);
   for (const [at, file] of table.lacking) {
     const column = layout.columns[at]!;
-    if (columns.leftOut.some((one) => one.column === column)) continue;
+    if (ofAllRows.leftOut.some((one) => one.column === column)) continue;
     throw new DatasetRefused(file, `there is no column ${quoted(column)}, which ${files[0]!.name} has: add it, or use training.ignore`);
   }
   if (hasTargets) requireNumbers(cells, outputs, 'training.predict is numbers');
-  if (options.features === 'tokens') requireNumbers(cells, columns.features.map(({ at }) => at), 'training.features is tokens');
-  const kept = keptRows(table, columns, options);
+  if (options.features === 'tokens') requireNumbers(cells, ofAllRows.features.map(({ at }) => at), 'training.features is tokens');
+  const kept = keptRows(table, ofAllRows, options);
   const classes = hasTargets ? { names: [], counts: [], labels: new Uint8Array(kept.rows.length) } : classesOf(cells, layout, kept.rows);
+  const columns = withCategoriesIn(kept.rows, ofAllRows, cells);
   const learned = outputs.map((column) => layout.columns[column]!);
   const trained = kept.rows.filter((row) => row < trainingRows);
   const { separator, headerLine } = layout;
@@ -223,6 +225,7 @@ function notesOf(
     );
   for (const { column, why } of leftOut) if (why !== 'as asked') notes.push(`${quoted(column)} is left out: ${why}.`);
   if (surplus.length > 0) notes.push(`Columns that the first file lacks are left out: ${fewOf(surplus)}.`);
+  notes.push(...notesOnNegativeLabels(classes.names));
   const single = classes.names.filter((_, index) => classes.counts[index] === 1);
   const areNumbers = classes.names.every((name) => !Number.isNaN(Number(name)));
   if (areNumbers && single.length > amountClassesMin && 2 * single.length > classes.names.length) {

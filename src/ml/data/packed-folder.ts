@@ -20,6 +20,8 @@ export interface FolderRequest {
 export interface FolderEntry extends NamedFile {
   /** Set for an image, whose bytes are its pixels: one plane if it is grey, otherwise three. */
   readonly size?: ImageSize;
+  /** Set for an image whose values have two bytes each, the low one first. */
+  readonly bits?: 16;
   /** Why an image cannot be decoded. */
   readonly problem?: string;
 }
@@ -36,15 +38,17 @@ export function folderRequestOf(name: string): FolderRequest | undefined {
   return { path: match[1]!, format: match[2] as OwnFormat, size };
 }
 
-const mark = [0x4f, 0x52, 0x44, 0x46, 1, 0, 0, 0];
-const indexAt = mark.length + 4;
+const markOf = (version: number): readonly number[] => [0x4f, 0x52, 0x44, 0x46, version, 0, 0, 0];
+const lengthAt = 8;
+const indexAt = 12;
 
 export function packFolder(entries: readonly FolderEntry[]): Uint8Array {
   const index = new TextEncoder().encode(JSON.stringify(entries.map((entry) => ({ ...entry, bytes: entry.bytes.length }))));
   const parts = [index, ...entries.map(({ bytes }) => bytes)];
   const packed = new Uint8Array(parts.reduce((sum, { length }) => sum + length, indexAt));
-  packed.set(mark);
-  new DataView(packed.buffer).setUint32(mark.length, index.length, true);
+  // Version 2 adds images of 16 bits. Other folders stay in version 1, and so keep their digests.
+  packed.set(markOf(entries.some(({ bits }) => bits === 16) ? 2 : 1));
+  new DataView(packed.buffer).setUint32(lengthAt, index.length, true);
   let at = indexAt;
   for (const part of parts) {
     packed.set(part, at);
@@ -56,11 +60,13 @@ export function packFolder(entries: readonly FolderEntry[]): Uint8Array {
 /** The entries, without copying them. Throws `DatasetRefused`. */
 export function unpackFolder({ name, bytes }: NamedFile): readonly FolderEntry[] {
   const damaged = new DatasetRefused(name, 'this stored copy of a folder is damaged, or of a later version of Orrery');
-  if (bytes.length < indexAt || mark.some((byte, index) => bytes[index] !== byte)) throw damaged;
-  let at = indexAt + new DataView(bytes.buffer, bytes.byteOffset).getUint32(mark.length, true);
+  const isKnown = [1, 2].some((version) => markOf(version).every((byte, index) => bytes[index] === byte));
+  if (bytes.length < indexAt || !isKnown) throw damaged;
+  let at = indexAt + new DataView(bytes.buffer, bytes.byteOffset).getUint32(lengthAt, true);
   const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
   const size = Schema.optionalKey(Schema.Struct({ height: Count, width: Count }));
-  const Entry = Schema.Struct({ name: Schema.String, bytes: Count, size, problem: Schema.optionalKey(Schema.String) });
+  const [bits, problem] = [Schema.optionalKey(Schema.Literal(16)), Schema.optionalKey(Schema.String)];
+  const Entry = Schema.Struct({ name: Schema.String, bytes: Count, size, bits, problem });
   let index: readonly (typeof Entry.Type)[];
   try {
     index = Schema.decodeUnknownSync(Schema.Array(Entry))(JSON.parse(new TextDecoder().decode(bytes.subarray(indexAt, at))));
@@ -68,7 +74,8 @@ export function unpackFolder({ name, bytes }: NamedFile): readonly FolderEntry[]
     throw damaged;
   }
   const entries = index.map((entry) => ({ ...entry, bytes: bytes.subarray(at, (at += entry.bytes)) }));
-  const isWhole = index.every((one) => one.size === undefined || [1, 3].includes(one.bytes / (one.size.height * one.size.width)));
+  const isWhole = index.every((one) =>
+    one.size === undefined || [1, 3].includes((8 * one.bytes) / ((one.bits ?? 8) * one.size.height * one.size.width)));
   if (at !== bytes.length || !isWhole) throw damaged;
   return entries;
 }

@@ -96,9 +96,9 @@ async function decodedImages(root: string, files: readonly Listed[], asked: Imag
     size ??= { height, width };
     if (asked === undefined && (height !== size.height || width !== size.width || Math.max(height, width) > keptSideMax)) return undefined;
     const planes = planesOf(image, size);
-    total += planes.length;
+    total += planes.length / image.data.BYTES_PER_ELEMENT;
     if (total > 2 * limits.blobBytesMax) throw new DatasetRefused(root, 'its pixels take more than 512 MiB; lower training.imageSize');
-    entries.push({ name, bytes: planes, size });
+    entries.push({ name, bytes: planes, size, ...(image.data instanceof Uint16Array && { bits: 16 }) });
   }
   return entries;
 }

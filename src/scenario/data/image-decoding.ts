@@ -4,12 +4,16 @@ import { createRequire } from 'node:module';
 import decodeJpeg, { init as startJpeg } from '@jsquash/jpeg/decode.js';
 import { decode as decodePng, init as startPng } from '@jsquash/png/decode.js';
 import { viewOf } from '../../ml/data/arrays/stored-array.ts';
+import { upright } from '../../ml/data/images/pixel-planes.ts';
 import type { DecodedImage } from '../../ml/data/images/pixel-planes.ts';
 import type { ImageSize } from '../../ml/data/own-options.ts';
+import { orientationOf } from './image-orientation.ts';
 
 /** A small file may declare any size, so the header is looked at before memory is taken. */
 const pixelsMax = 64_000_000;
 const sideMax = 65_535;
+/** The place of the bit depth in the header of a PNG file. */
+const pngDepthAt = 24;
 const damaged = 'the image is cut short or damaged';
 
 const binary = (path: string): Promise<Uint8Array<ArrayBuffer>> => readFile(createRequire(import.meta.url).resolve(path));
@@ -26,7 +30,7 @@ function restartJpeg(): Promise<void> {
 }
 await restartJpeg();
 
-/** The pixels of a file, turned as the EXIF data of a JPEG say, or why there are none. Its first bytes tell its format. */
+/** The pixels of a file, turned as its metadata say, or why there are none. Its first bytes tell its format. */
 export async function decodeImage(bytes: Uint8Array): Promise<DecodedImage | string> {
   const view = viewOf(bytes);
   if (bytes.length < 24) return damaged;
@@ -39,11 +43,20 @@ export async function decodeImage(bytes: Uint8Array): Promise<DecodedImage | str
   }
   const { buffer } = new Uint8Array(bytes);
   try {
-    return await (isPng ? decodePng(buffer) : decodeJpeg(buffer, { preserveOrientation: true }));
+    if (!isPng) return upright(await decodeJpeg(buffer, { preserveOrientation: false }), orientationOf(bytes, 'jpeg'));
+    const image = await (bytes[pngDepthAt] === 16 ? decodeDeepPng(buffer) : decodePng(buffer));
+    return upright(image, orientationOf(bytes, 'png'));
   } catch {
     if (!isPng) await restartJpeg(); // After an error it has not freed its memory.
     return damaged;
   }
+}
+
+async function decodeDeepPng(buffer: ArrayBuffer): Promise<DecodedImage> {
+  const decoded = await decodePng(buffer, { bitDepth: 16 });
+  const { data, height, width } = decoded;
+  decoded.free();
+  return { data, height, width };
 }
 
 /** The size in the frame header (ITU-T T.81, B.2.2), or why the file is not read. */

@@ -50,7 +50,5 @@ for name, (picture, options) in pictures.items():
     read = ImageOps.exif_transpose(Image.open(name)).convert("RGBA")
     flat = Image.alpha_composite(Image.new("RGBA", read.size, "white"), read).convert("RGB").resize((5, 3), Image.BILINEAR)
     expected[name] = {"rgb": np.asarray(flat).transpose(2, 0, 1).tobytes().hex(), "grey": flat.convert("L").tobytes().hex()}
-Image.fromarray(np.asarray(rgb.convert("L")).astype("uint16") * 257).save("deep.png")
-expected["deep.png"] = expected["grey.png"]
 rgb.convert("CMYK").save("cmyk.jpg")
 Path("pillow.json").write_text(json.dumps(expected, indent=2) + "\n")

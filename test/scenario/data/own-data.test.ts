@@ -231,7 +231,7 @@ describe('images that Pillow wrote', () => {
   });
 
   it.each<[string[], Words]>([
-    [['training_set/cat', 'test_set/cat'], {}],
+    [['a_train/cat', 'b_train/cat', 'a_test/cat'], {}],
     [['s1/train/cat', 's1/test/cat', 's2/train/dog'], { partition: 'files' }],
   ])('in %j are refused, because the splits would be the classes', async (folders, words) => {
     await expect(read({ dataset, ...words }, folderWith(greys(...folders)))).rejects.toThrow('would be learned as classes');

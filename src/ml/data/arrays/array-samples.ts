@@ -3,6 +3,7 @@ import { compareText } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { classesMax, DatasetRefused, samplesMax } from '../dataset.ts';
 import type { DatasetInput } from '../datasets.ts';
+import { notesOnNegativeLabels } from '../negative-labels.ts';
 import type { OwnOptions } from '../own-options.ts';
 import { fewOf } from '../own-samples.ts';
 import type { DataFile, OwnSamples } from '../own-samples.ts';
@@ -10,7 +11,7 @@ import { arraysOf } from './array-files.ts';
 import { columnOf, described, partsOf } from './array-parts.ts';
 import type { ArrayPart } from './array-parts.ts';
 import { valuesIn } from './stored-array.ts';
-import type { StoredArray } from './stored-array.ts';
+import type { StoredArray, StoredArrays } from './stored-array.ts';
 
 /** A part with the layout of its features and labels resolved. */
 interface Part extends ArrayPart {
@@ -46,8 +47,11 @@ export function arraySamples(
     if (unpacked > unpackedBytesMax) throw tooLarge();
     return bytes;
   };
+  const [stored, used] = [new Set<string>(), new Set<string>()];
   const parts = files.flatMap((file) => {
-    const found = partsOf(file, arraysOf(file, format, gunzip), options, input);
+    const arrays = arraysOf(file, format, gunzip);
+    for (const key of arrays.keys()) stored.add(key);
+    const found = partsOf(file, notingReads(arrays, used), options, input);
     for (const { inputs } of found) samples += inputs.shape[0]!;
     if (samples <= samplesMax) return found.map((part) => placed(part, options));
     throw tooLarge();
@@ -79,8 +83,29 @@ export function arraySamples(
       ...(tested === undefined ? [] : [`The test data are ${described(tested.inputs)}.`]),
       ...(rows.length === samples ? [] : [`${samples - rows.length} of ${samples} samples are left out, because values are not finite.`]),
       ...notes,
+      ...notesOnUnused([...stored].filter((key) => !used.has(key)), parts, options),
     ],
   };
+}
+
+/** The same arrays, each of which adds its name to `used` when it is read. */
+function notingReads(arrays: StoredArrays, used: Set<string>): StoredArrays {
+  return new Map([...arrays].map(([key, read]) => [key, () => {
+    used.add(key);
+    return read();
+  }]));
+}
+
+/** Notes on arrays and options that nothing was taken from. */
+function notesOnUnused(arrays: readonly string[], parts: readonly Part[], options: OwnOptions): readonly string[] {
+  const notes = arrays.length === 0 ? [] : [`Arrays that are left out: ${fewOf(arrays)}.`];
+  if (options.channels !== undefined && parts.every(({ inputs }) => inputs.shape.length < 4)) {
+    notes.push('training.channels has no effect, because the array has fewer than four dimensions: remove it.');
+  }
+  if (options.testLabel !== undefined && !parts.some(({ isTest }) => isTest)) {
+    notes.push('training.testLabel has no effect, because there are no test data: remove it, or set training.testData.');
+  }
+  return notes;
 }
 
 function kindOf({ inputs: { shape, type }, namesTokens }: Part, { features }: OwnOptions): OwnSamples['kind'] {
@@ -187,5 +212,9 @@ function classesOf(first: Part, rows: readonly Row[]): Outputs {
   const places = new Map(outputs.map((name, place) => [name, place]));
   const empty = outputs.filter((name) => !found.includes(name));
   const notes = empty.length === 0 ? [] : [`Labels are the numbers of classes from 0, and these have no sample: ${fewOf(empty)}.`];
+  notes.push(...notesOnNegativeLabels(outputs));
+  if (areWhole && count > classesMax) {
+    notes.push(`The label ${found.at(-1)} is above ${classesMax - 1}, so classes are numbered in the order of the labels.`);
+  }
   return { outputs, labels: Uint8Array.from(ofRows, (name) => places.get(name)!), readTargets: undefined, notes };
 }

@@ -4,17 +4,16 @@
  * A folder holds CLASS/IMAGE, or CLIENT/CLASS/IMAGE under `partition: files`; either may be in `train`, beside `test` or `val`.
  */
 import { compareText } from '../../../kernel/ids.ts';
-import { classesMax, DatasetRefused } from '../dataset.ts';
+import { limits } from '../../../kernel/limits.ts';
+import { classesMax, datasetHeaderBytes, DatasetRefused } from '../dataset.ts';
 import type { ImageSize, OwnOptions } from '../own-options.ts';
 import { fewOf } from '../own-samples.ts';
 import type { OwnSamples } from '../own-samples.ts';
-import type { FolderEntry } from '../packed-folder.ts';
-import { writeChannels } from './pixel-planes.ts';
+import { levelsOf, writeChannels } from './pixel-planes.ts';
+import { foldersOf, refuseSplitsAsClasses, splitFolders } from './split-folders.ts';
+import type { ImageFolder } from './split-folders.ts';
 
-export interface ImageFolder {
-  readonly path: string;
-  readonly entries: readonly FolderEntry[];
-}
+export type { ImageFolder };
 
 interface Image {
   readonly path: string;
@@ -22,12 +21,9 @@ interface Image {
   readonly folders: readonly string[];
   readonly label: string;
   readonly planes: Uint8Array;
+  readonly bits: 8 | 16;
   readonly size: ImageSize;
 }
-
-const trainNames = ['train', 'training'];
-const testNames = ['test', 'testing', 'val', 'valid', 'validation'];
-const foldersOf = ({ name }: FolderEntry): readonly string[] => name.split('/').slice(0, -1);
 
 /** `folders` are that of the training data and, if there is one, that of the test data. Throws `DatasetRefused`. */
 export function imageSamples(folders: readonly ImageFolder[], options: OwnOptions): OwnSamples {
@@ -36,8 +32,8 @@ export function imageSamples(folders: readonly ImageFolder[], options: OwnOption
     throw new DatasetRefused(name, 'images in folders have no numbers to predict, token ids or columns: save such data with numpy.savez');
   }
   const notes: string[] = [];
-  const [train, test] = splitFolders(folders[0]!, folders[1], notes);
   const byClient = options.given === 'files';
+  const [train, test] = splitFolders(folders[0]!, folders[1], byClient, notes);
   const trained = imagesIn(train, byClient, options, notes);
   const known = new Set(trained.map(({ label }) => label));
   const isTestByClient = byClient && test?.entries.some((entry) => known.has(foldersOf(entry)[1] ?? '')) === true;
@@ -49,6 +45,7 @@ export function imageSamples(folders: readonly ImageFolder[], options: OwnOption
   refuseSplitsAsClasses(train.path, outputs, byClient);
   if (!byClient && trained.every((image) => image.folders.length > 1)) {
     notes.push(`The classes are ${fewOf(outputs)}. If these are clients with a folder for each class, say training.partition: files.`);
+    if (test === undefined) notes.push('If they are splits, name one as training.dataset and one as training.testData.');
   }
   const { height, width } = images[0]!.size;
   const other = images.find(({ size }) => size.height !== height || size.width !== width);
@@ -56,16 +53,25 @@ export function imageSamples(folders: readonly ImageFolder[], options: OwnOption
     const sizes = `it is read as ${other.size.height} × ${other.size.width}, and the training images as ${height} × ${width}`;
     throw new DatasetRefused(other.path, `${sizes}: training.imageSize: [${height}, ${width}] scales all alike`);
   }
-  const hasColour = options.colour === undefined ? trained.some(({ planes }) => planes.length > height * width) : options.colour === 'rgb';
+  const isColoured = ({ planes, bits }: Image): boolean => 8 * planes.length > bits * height * width;
+  const hasColour = options.colour === undefined ? trained.some(isColoured) : options.colour === 'rgb';
   const channels = hasColour ? 3 : 1;
+  const labelAndOwnerBytes = 5;
+  const largerPart = Math.max(trained.length, images.length - trained.length);
+  const bits = bitsOf(images, largerPart * (4 * channels * height * width + labelAndOwnerBytes), notes);
   return {
     name,
-    kind: 'pixels',
+    kind: bits === 8 ? 'pixels' : 'planes',
     shape: { channels, height, width },
     classes: outputs.length,
     outputs,
     labels: Uint8Array.from(images, ({ label }) => outputs.indexOf(label)),
-    readRow: (row, into) => writeChannels(images[row]!.planes, height * width, channels, into),
+    readRow: (row, into) => {
+      const image = images[row]!;
+      writeChannels(levelsOf(image.planes, image.bits, bits), height * width, channels, into);
+      // Raw pixels lie between 0 and 1. Those of 8 bits are divided when a batch is made.
+      if (bits === 16 && options.features === 'raw') into.set(into.map((value) => value / 0xffff));
+    },
     readTargets: undefined,
     featureName: (feature) => `pixel ${feature}`,
     firstTested: test === undefined ? undefined : trained.length,
@@ -74,46 +80,30 @@ export function imageSamples(folders: readonly ImageFolder[], options: OwnOption
   };
 }
 
-/** Folders such as `training_set` and `test_set`, or `train` and `test` inside a client's, would be learned as two classes. */
-function refuseSplitsAsClasses(path: string, classes: readonly string[], byClient: boolean): void {
-  const hasWordOf = (names: readonly string[], name: string): boolean =>
-    name.toLowerCase().split(/[^a-z]+/u).some((word) => names.includes(word));
-  const areSplits = classes.every((name) => hasWordOf([...trainNames, ...testNames], name));
-  if (!areSplits || ![trainNames, testNames].every((names) => classes.some((name) => hasWordOf(names, name)))) return;
-  const layout = `${byClient ? 'site-1/' : ''}cat/1.png`;
-  throw new DatasetRefused(path, `${fewOf(classes)} would be learned as classes: lay the images out as train/${layout} and test/${layout}`);
-}
-
-/** The folders for training and testing. Next to folders such as `bus` and `car`, `train` is an ordinary class. */
-function splitFolders(whole: ImageFolder, given: ImageFolder | undefined, notes: string[]): [ImageFolder, ImageFolder | undefined] {
-  const topsOf = (depth: number): string[] =>
-    [...new Set(whole.entries.map(foldersOf).filter(({ length }) => length >= depth).map(([top]) => top!))];
-  const [tops, withClasses] = [topsOf(1), topsOf(2)];
-  const inner = (names: readonly string[]): ImageFolder | undefined => {
-    const [top] = names.flatMap((name) => withClasses.filter((one) => one.toLowerCase() === name));
-    if (top === undefined) return undefined;
-    const entries = whole.entries.filter(({ name }) => name.startsWith(`${top}/`));
-    return { path: `${whole.path}/${top}`, entries: entries.map((entry) => ({ ...entry, name: entry.name.slice(top.length + 1) })) };
-  };
-  const isAmong = (names: readonly string[]): boolean => tops.some((top) => names.includes(top.toLowerCase()));
-  if (!isAmong(trainNames) || (tops.length > 1 && !isAmong(testNames))) return [whole, given];
-  const [train, test] = [inner(trainNames), given ?? inner(testNames)];
-  if (train === undefined) throw new DatasetRefused(whole.path, 'its training images need one folder per class, as in train/cat/1.png');
-  const unused = tops.filter((top) => ![train.path, test?.path].includes(`${whole.path}/${top}`));
-  notes.push(`${train.path} is for training, and ${test?.path ?? 'a fifth of it'} for testing.`);
-  if (unused.length > 0) notes.push(`Folders that are left out: ${fewOf(unused)}.`);
-  return [train, test];
+/** The depth at which images are learned: 16 bits if some have them, and if the samples fit into a blob as floats. */
+function bitsOf(images: readonly Image[], floatBytes: number, notes: string[]): 8 | 16 {
+  const deep = images.filter(({ bits }) => bits === 16).length;
+  if (deep === 0) return 8;
+  if (floatBytes + 2 * datasetHeaderBytes > limits.blobBytesMax) {
+    notes.push('The 16-bit images are reduced to 8 bits to fit into 256 MiB, which blanks those with a narrow range '
+      + 'of values: a smaller training.imageSize keeps their depth.');
+    return 8;
+  }
+  if (deep < images.length) {
+    notes.push(`${deep} of ${images.length} images have 16 bits, so the values of the others are multiplied by 257.`);
+  }
+  return 16;
 }
 
 function imagesIn({ path, entries }: ImageFolder, byClient: boolean, { missing }: OwnOptions, notes: string[]): readonly Image[] {
   const images: Image[] = [];
   const [loose, broken]: [string[], string[]] = [[], []];
   for (const entry of entries) {
-    const { name, bytes, size, problem = 'it is not an image' } = entry;
+    const { name, bytes, size, bits = 8, problem = 'it is not an image' } = entry;
     const folders = foldersOf(entry);
     const label = folders[byClient ? 1 : 0];
     if (label === undefined) loose.push(name);
-    else if (size !== undefined) images.push({ path: `${path}/${name}`, folders, label, planes: bytes, size });
+    else if (size !== undefined) images.push({ path: `${path}/${name}`, folders, label, planes: bytes, bits, size });
     else if (missing === 'skip') broken.push(name);
     else throw new DatasetRefused(`${path}/${name}`, `${problem}; training.missing: skip leaves such images out`);
   }

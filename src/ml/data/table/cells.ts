@@ -8,6 +8,7 @@ import { limits } from '../../../kernel/limits.ts';
 import { DatasetRefused } from '../dataset.ts';
 import { isBlank } from './rows.ts';
 import type { Row, Separator } from './rows.ts';
+import { ColumnSums, namesTotal } from './totals.ts';
 import { categoryText, isMissing, visibleText, writtenNumber } from './values.ts';
 import type { Decimal } from './values.ts';
 
@@ -103,7 +104,7 @@ export interface CellsFile {
   readonly order: readonly number[];
 }
 
-type BegunFile = CellsFile & { readonly linesBefore: number };
+type BegunFile = CellsFile & { readonly linesBefore: number; readonly sums: ColumnSums };
 
 export class TableCells {
   readonly name: string;
@@ -112,7 +113,7 @@ export class TableCells {
   readonly texts: (ColumnTexts | undefined)[];
   /** The count of numeric cells in each column. */
   readonly numbers: Uint32Array;
-  /** Lines left out because they are not rows: remarks and comments. */
+  /** Lines left out because they are not rows: remarks, comments and totals. */
   remarks: Remarks | undefined;
   rows = 0;
   readonly #files: BegunFile[] = [];
@@ -151,7 +152,8 @@ export class TableCells {
 
   /** The rows that are added next are of this file. */
   beginFile(file: CellsFile): void {
-    this.#files.push({ ...file, linesBefore: this.#lastLine });
+    const sums = new ColumnSums(this.rows, (row) => this.rowAt(row));
+    this.#files.push({ ...file, linesBefore: this.#lastLine, sums });
   }
 
   /** Adds a row, unless it is empty or it is not a row of the table. Throws `DatasetRefused`. */
@@ -165,6 +167,7 @@ export class TableCells {
     const first = fields[0]!;
     if (first.trim() === '' && isBlank(fields)) return;
     if (first.startsWith('#') && (this.numbers[order.indexOf(0)] ?? 0) > 0) return this.#remark(line);
+    if (this.#isTotal(fields)) return this.#remark(line);
     const block = this.#blockForRow(line);
     const begin = (this.rows % this.#rowsPerBlock) * width;
     for (let column = 0; column < width; column += 1) {
@@ -176,6 +179,15 @@ export class TableCells {
     }
     this.#lines[this.rows] = line;
     this.rows += 1;
+  }
+
+  /** Whether a row begins or ends with a word such as "Total" that is new in its column, and holds sums. */
+  #isTotal(fields: readonly string[]): boolean {
+    const { decimal, order, sums } = this.#files.at(-1)!;
+    const isCaption = (at: number): boolean =>
+      namesTotal(fields[at]!) && this.texts[order.indexOf(at)]?.knows(fields[at]!) !== true;
+    if (!isCaption(fields.findIndex((field) => field !== '')) && !isCaption(fields.length - 1)) return false;
+    return sums.isTotal(order.map((at) => writtenNumber(fields[at] ?? '', decimal)), this.rows);
   }
 
   /** Slow path for a cell that is not a plain number: returns its numeric value, or stores it as a string and returns NaN. */

@@ -82,11 +82,13 @@ export function columnsOf(cells: TableCells, { index }: Layout, options: TableOp
       cells.name,
       `its columns make ${width} features, and ${sampleSideMax} are possible: name some under training.ignore`,
     );
-  if (width === 0) {
-    const why = leftOut.map((one) => `${quoted(one.column)} (${one.why})`).join(', ');
-    throw new DatasetRefused(cells.name, `no column is left to learn from: ${why}`);
-  }
-  return { features, width, leftOut };
+  return withSomeFeature({ features, width, leftOut }, cells);
+}
+
+function withSomeFeature(columns: Columns, { name }: TableCells): Columns {
+  if (columns.width > 0) return columns;
+  const why = columns.leftOut.map((one) => `${quoted(one.column)} (${one.why})`).join(', ');
+  throw new DatasetRefused(name, `no column is left to learn from: ${why}`);
 }
 
 /**
@@ -132,7 +134,34 @@ function textsOf(cells: TableCells, at: number, texts: ColumnTexts): Omit<Featur
     return `it holds more than ${texts.others > 0 ? texts.texts.length : categoriesMax} different texts`;
   if (codes.length < 2) return codes.length === 0 ? 'it is empty' : `it says ${quoted(texts.texts[codes[0]! - 1]!)} in every row`;
   if (codes.length === filled && filled > 4) return 'it holds a different text in every row';
-  const ordered = codes.sort((a, b) => compareText(texts.texts[a - 1]!, texts.texts[b - 1]!));
+  return categoriesOf(cells, at, codes, gaps);
+}
+
+/** The columns without the categories that only skipped rows have. `rows` are those that are kept. */
+export function withCategoriesIn(rows: Uint32Array, columns: Columns, cells: TableCells): Columns {
+  if (rows.length === cells.rows || rows.length === 0) return columns;
+  const features: Feature[] = [];
+  const leftOut = [...columns.leftOut];
+  let width = 0;
+  for (const feature of columns.features) {
+    const { at, kind, column, gaps } = feature;
+    const codes = kind === 'number' ? undefined : [...new Set(rows.map((row) => cells.texts[at]!.at(row)))];
+    const kept = codes === undefined ? feature : categoriesOf(cells, at, codes, gaps);
+    if (kept.texts.length === 1) {
+      leftOut.push({ column, why: `it says ${quoted(kept.texts[0]!)} in every row` });
+      continue;
+    }
+    features.push({ ...kept, slot: width });
+    width += kept.width;
+  }
+  return withSomeFeature({ features, width, leftOut }, cells);
+}
+
+function categoriesOf(
+  cells: TableCells, at: number, codes: readonly number[], gaps: Feature['gaps'],
+): Omit<Feature, 'slot'> {
+  const texts = cells.texts[at]!;
+  const ordered = codes.toSorted((a, b) => compareText(texts.texts[a - 1]!, texts.texts[b - 1]!));
   const isPair = ordered.length === 2;
   return {
     column: cells.columns[at]!,
