@@ -1,5 +1,6 @@
 /** `orrery chain market`: shows the market for training, or one of its members, sponsors or jobs. */
 import { counted } from '../../kernel/plain-words.ts';
+import { jobKey } from '../../protocols/ledger/entries.ts';
 import {
   beaconKey, hasEnded, jobIdOf, marketJobKey, marketKey, memberKey, pricesKey, rosterKey, sponsorKey, sweepKey,
 } from '../../protocols/market/entries.ts';
@@ -93,6 +94,19 @@ function shownJob(reader: Reader, job: MarketJob): Shown {
   ]));
 }
 
+/** `orrery chain model` for an id that is no job of the ledger itself. */
+export async function marketModel(reader: Reader, id: string, round: number | undefined): Promise<Shown> {
+  const job = await reader.entry(marketJobKey(id));
+  if (job === null) {
+    const parameters = await reader.entry(marketKey);
+    const hint = parameters === null ? '' : `. If it was a job of the market: ${deletionWords(parameters.sweepBlocks)}`;
+    throw new ChainFailed('declined', 'unknownJob', `the chain has no job ${id}${hint}`);
+  }
+  if (round === undefined) return shownJob(reader, job);
+  const message = 'a job of the market has no rounds, and the state keeps only its current model: leave out --round';
+  throw new ChainFailed('declined', 'unknownRound', message);
+}
+
 function memberRows({ role, node, standing, stake, locked, freeAt, work }: ReturnType<typeof memberJson>): (string | number)[][] {
   return [
     [role, `${node}, ${standing}`], ['stake', `${stake}, of which ${locked} is locked`],
@@ -111,6 +125,10 @@ function jobIdsOf(account: string, { drafted, jobs }: Sponsor): string[] {
 async function shownParty(reader: Reader, account: string, sweepBlocks: number): Promise<Shown> {
   const [entry, sponsor] = [await reader.entry(memberKey(account)), await reader.entry(sponsorKey(account))];
   if (entry === null && sponsor === null) {
+    if (await reader.entry(jobKey(account)) !== null) {
+      const message = `this training job is outside the market: "orrery chain model ${account}" shows it`;
+      throw new ChainFailed('declined', 'notInMarket', message);
+    }
     throw new ChainFailed('declined', 'notInMarket', `the market has no member, sponsor or job ${account}. ${deletionWords(sweepBlocks)}`);
   }
   const member = entry && memberJson(account, entry);

@@ -13,6 +13,7 @@ import { memberKey } from '../../protocols/market/entries.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { changeWords, countOf, decimal, idOf } from './flags.ts';
 import type { Call } from './flags.ts';
+import { marketModel } from './market.ts';
 import { standingOf, validatorsOf } from './nodes.ts';
 import type { Standing } from './nodes.ts';
 import { ChainFailed, tableLines } from './outcomes.ts';
@@ -182,7 +183,7 @@ export async function model(call: Call, written: string): Promise<Shown> {
   const asked = call.flags.round === undefined ? undefined : countOf(call.flags.round, '--round', 1);
   const reader = await readerOf(call);
   const job = await reader.entry(jobKey(id));
-  if (job === null) throw new ChainFailed('declined', 'unknownJob', `the chain has no job ${id}`);
+  if (job === null) return marketModel(reader, id, asked);
   const number = asked ?? job.round;
   const round = number === 0 ? null : await reader.entry(roundKey(id, number));
   if (round === null && number > 0) {

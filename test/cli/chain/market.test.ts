@@ -28,6 +28,9 @@ it('shows the members, and a job from its audit to its deletion', async () => {
     jobs: [{ job, status: 'revealed', done: 0, steps: 16, deadline: market.job(job).deadline }], height: market.height,
   });
   expect((await served.chain('market', 'wen')).json).toMatchObject({ member: worker, sponsor: null, jobs: [{ job }] });
+  const { model } = (await served.chain('market', job)).json;
+  expect(await served.chain('model', job)).toMatchObject({ exitCode: 0, json: { job, model } });
+  expect((await served.chain('model', job, '--round', '1')).json).toMatchObject({ reason: 'unknownRound' });
   expect((await served.inWords('market', job)).out).toMatch(/leased to .*16 steps for 1600\nauditor +auditor-00: no finding yet/u);
   expect((await served.inWords('account', 'wen')).out).toContain('100000, of which 8000 is locked; worker, active');
   expect((await served.chain('prove', 'market/member/wen', served.file('proof.json'))).json).toMatchObject({ value: { role: 'worker' } });
@@ -40,6 +43,7 @@ it('shows the members, and a job from its audit to its deletion', async () => {
   for (let blocks = 0; blocks < 8; blocks += 1) publish();
   expect((await served.chain('market', 'sponsor')).json).toMatchObject({ sponsor: { drafted: 1, open: 0 }, jobs: [] });
   expect(await served.chain('market', job)).toMatchObject({ exitCode: 20, json: { reason: 'notInMarket' } });
+  expect((await served.chain('model', job)).words).toContain('The ledger deletes a job');
 });
 
 it('refuses an entry that its proof does not show', async () => {
