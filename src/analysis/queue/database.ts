@@ -43,7 +43,7 @@ const statementMsMax = 60_000;
 
 /** Opens a database and checks that it is usable. Throws `QueueRefused`. */
 export async function openDatabase(address: QueueAddress, options: OpeningOptions): Promise<QueueDatabase> {
-  const database = address.kind === 'pglite' ? await openPglite(address) : await openPostgres(address);
+  const database = address.kind === 'pglite' ? await openPglite(address) : await openPostgres(address, options);
   try {
     await firstAnswer(database, options);
     return database;
@@ -101,9 +101,10 @@ export function refuseOldVersion(row: Readonly<Record<string, unknown>> | undefi
   throw new QueueRefused(`${shown} is ${named}; a queue needs PostgreSQL ${versionMin / 10_000} or later`);
 }
 
-async function openPostgres(address: PostgresAddress): Promise<QueueDatabase> {
+async function openPostgres(address: PostgresAddress, { tell }: OpeningOptions): Promise<QueueDatabase> {
   const { default: pg } = await import('pg');
-  const { connectionString, attempts } = tlsPlanOf(address, process.env);
+  const { connectionString, attempts, warning } = tlsPlanOf(address, process.env);
+  if (warning !== undefined) tell(warning);
   const pools = attempts.map((ssl) => new pg.Pool({
     connectionString, ssl,
     max: connectionsMax,

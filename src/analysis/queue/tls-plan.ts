@@ -18,6 +18,8 @@ export interface TlsPlan {
   readonly connectionString: string;
   /** In the order in which to try them; false is a connection without TLS. */
   readonly attempts: readonly (ConnectionOptions | false)[];
+  /** Set if TLS is demanded, but any certificate passes. */
+  readonly warning?: string;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -55,6 +57,12 @@ export function tlsPlanOf(address: PostgresAddress, environment: Environment): T
   if (mode === 'disable' || isSocket) return { connectionString, attempts: [false] };
   const folder = join(environment['HOME'] || homedir(), '.postgresql');
   const tls = { ...trustOf(mode, setting, folder), ...identityOf(setting, folder) };
+  const isDeliberate = [given.get('ssl'), setting('sslmode')].includes('no-verify');
+  if (mode === 'require' && tls.rejectUnauthorized === false && !isDeliberate) {
+    const warning = `The server ${address.shown} is not verified: sslmode=require and ssl=true accept any certificate. `
+      + 'Write sslmode=verify-full to verify it.';
+    return { connectionString, attempts: [tls], warning };
+  }
   return { connectionString, attempts: mode === 'allow' ? [false, tls] : mode === 'prefer' ? [tls, false] : [tls] };
 }
 

@@ -31,6 +31,12 @@ async function refusalOf(address: string): Promise<string> {
 }
 
 describe('a server that is none', () => {
+  it('is called unverified once, however often it is tried', async () => {
+    told.length = 0;
+    await refusalOf(`postgres://ann:${postgresPassword}@127.0.0.1:${await freePort()}/hunts?sslmode=require`);
+    expect(told.filter((line) => line.includes('is not verified'))).toEqual([expect.stringContaining('verify-full')]);
+  });
+
   it('is refused after it was tried, by host and port', async () => {
     const server = createServer((_, response) => response.end('hello'));
     const port = await freePort();

@@ -32,3 +32,11 @@ it.each([
 ])('refuses %s', (query, words) => {
   expect(() => planOf(query)).toThrow(words);
 });
+
+it('warns where TLS is demanded and any certificate passes', () => {
+  for (const query of ['sslmode=require', 'ssl=true', 'ssl=1']) expect(planOf(query).warning).toContain('verify-full');
+  const withRoots = `sslmode=require&sslrootcert=${import.meta.filename}`;
+  for (const query of ['', 'sslmode=verify-full', 'sslmode=no-verify', 'ssl=true&host=/run', withRoots]) {
+    expect(planOf(query).warning, query).toBeUndefined();
+  }
+});
