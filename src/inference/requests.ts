@@ -5,6 +5,7 @@ import { capitalized, counted, printable } from '../kernel/plain-words.ts';
 import { LanguageModelRefused } from '../ml/language/refused.ts';
 import type { ChatMessage } from '../ml/language/tokenizer.ts';
 import { ApiError } from './api-error.ts';
+import { localNow } from './local-now.ts';
 import type { Generation, ServedModel } from './served-model.ts';
 
 export type CompletionKind = 'text' | 'chat';
@@ -25,14 +26,42 @@ const charactersPerTokenMax = 32;
 const textTokensUsual = 16;
 const seeds = 0x1_0000_0000;
 
-const common = ['model', 'max_tokens', 'temperature', 'top_p', 'top_k', 'seed', 'stop', 'stream', 'stream_options', 'user'];
-const supported = { text: [...common, 'prompt'], chat: [...common, 'messages', 'max_completion_tokens', 'metadata'] };
+/** The fields that an object may have. Any field may be null. */
+interface Accepted {
+  /** Fields with any value. */
+  readonly names: readonly string[];
+  /** Fields that are not supported, with their values that ask for nothing. Clients send those by default. */
+  readonly neutral: Readonly<Record<string, readonly unknown[]>>;
+}
 
-/** Clients send these values by default, and they ask for nothing. Any other value is refused. */
-const neutralValues: ReadonlyMap<string, unknown> = new Map(Object.entries({
-  n: 1, best_of: 1, echo: false, suffix: '', logprobs: false, top_logprobs: 0, logit_bias: {}, presence_penalty: 0, frequency_penalty: 0,
-  tools: [], tool_choice: 'none', response_format: { type: 'text' }, store: false,
-}));
+/** No value of these fields changes an answer without tools. */
+const ignored = [
+  'user', 'metadata', 'safety_identifier', 'service_tier', 'parallel_tool_calls', 'prediction',
+  'prompt_cache_key', 'prompt_cache_options', 'prompt_cache_retention', 'cache_prompt',
+];
+const common = [
+  'model', 'max_tokens', 'temperature', 'top_p', 'top_k', 'seed', 'stop', 'stream', 'stream_options', ...ignored,
+];
+const neutralOfRequest = {
+  n: [1], best_of: [1], echo: [false], suffix: [''], logprobs: [false], top_logprobs: [0], logit_bias: [{}],
+  presence_penalty: [0], frequency_penalty: [0], response_format: [{ type: 'text' }], store: [false],
+  tools: [[]], tool_choice: ['none', 'auto'], functions: [[]], function_call: ['none', 'auto'],
+  modalities: [['text'], []], reasoning_effort: ['none'], verbosity: ['medium'],
+  // Clients of vLLM and llama.cpp add these.
+  repetition_penalty: [1], repeat_penalty: [1], length_penalty: [1], min_p: [0], typical_p: [1], min_tokens: [0],
+  ignore_eos: [false], use_beam_search: [false], skip_special_tokens: [true], stop_token_ids: [[]],
+  add_generation_prompt: [true], chat_template_kwargs: [{}],
+};
+const accepted = {
+  text: { names: [...common, 'prompt'], neutral: neutralOfRequest },
+  chat: { names: [...common, 'messages', 'max_completion_tokens'], neutral: neutralOfRequest },
+  streamOptions: { names: ['include_usage', 'include_obfuscation'], neutral: { continuous_usage_stats: [false] } },
+  // Clients send an earlier answer back with all fields of their own type for it.
+  message: {
+    names: ['role', 'content', 'name', 'annotations', 'parsed', 'cache_control', 'provider_specific_fields'],
+    neutral: { tool_calls: [[]], tool_call_id: [''], refusal: [''], reasoning: [''], reasoning_content: [''] },
+  },
+} satisfies Record<string, Accepted>;
 
 const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null && !Array.isArray(value);
 const isGiven = (value: unknown): boolean => value !== undefined && value !== null;
@@ -46,7 +75,7 @@ export const modelNotFound = (asked: string, { name }: ServedModel): ApiError =>
 /** Throws `ApiError`. */
 export function readRequest(kind: CompletionKind, body: unknown, model: ServedModel): CompletionRequest {
   if (!isFields(body)) throw new ApiError('invalid_json', 'The body must be a JSON object.');
-  refuseOthers(body, supported[kind], '');
+  refuseOthers(withoutForbiddenTools(body), accepted[kind], '');
   if (!isGiven(body['model'])) throw missing('model');
   if (typeof body['model'] !== 'string') throw invalid('model', 'a string');
   if (body['model'] !== model.name) throw modelNotFound(body['model'], model);
@@ -54,12 +83,12 @@ export function readRequest(kind: CompletionKind, body: unknown, model: ServedMo
   const sampling = {
     temperature: numberIn(body, 'temperature', 2) ?? 1,
     topP: numberIn(body, 'top_p', 1) ?? 1,
-    topK: Math.min(wholeIn(body, 'top_k', 0) ?? 0, model.shape.vocabulary),
+    topK: Math.min(Math.max(wholeIn(body, 'top_k', -1) ?? 0, 0), model.shape.vocabulary),
     seed: ((seed % seeds) + seeds) % seeds,
   };
   const options = body['stream_options'] ?? {};
   if (!isFields(options)) throw invalid('stream_options', 'an object');
-  refuseOthers(options, ['include_usage'], 'stream_options.');
+  refuseOthers(options, accepted.streamOptions, 'stream_options.');
   const delivery = { stops: stopsIn(body), isStreamed: flagIn(body, 'stream'), streamsUsage: flagIn(options, 'include_usage') };
   const asked = wholeIn(body, 'max_completion_tokens', 1) ?? wholeIn(body, 'max_tokens', 1);
   const param = kind === 'chat' ? 'messages' : 'prompt';
@@ -76,12 +105,19 @@ function tooLong({ shape: { contextTokens } }: ServedModel, param: string, what:
   return new ApiError('context_length_exceeded', `${message} Shorten it, or ask for fewer tokens.`, param);
 }
 
-function refuseOthers(fields: Fields, names: readonly string[], path: string): void {
+/** Tools that the model may not call ask for nothing. */
+const withoutForbiddenTools = (body: Fields): Fields => ({
+  ...body,
+  ...(body['tool_choice'] === 'none' && { tools: null }),
+  ...(body['function_call'] === 'none' && { functions: null }),
+});
+
+function refuseOthers(fields: Fields, { names, neutral }: Accepted, path: string): void {
   for (const [name, value] of Object.entries(fields)) {
     if (names.includes(name) || value === null) continue;
-    const neutral = path === '' ? neutralValues.get(name) : undefined;
-    if (isDeepStrictEqual(value, neutral)) continue;
-    const otherwise = neutral === undefined ? '' : `, or set it to ${JSON.stringify(neutral)}`;
+    const allowed = Object.hasOwn(neutral, name) ? neutral[name]! : [];
+    if (allowed.some((other) => value === other || isDeepStrictEqual(value, other))) continue;
+    const otherwise = allowed.length === 0 ? '' : `, or set it to ${JSON.stringify(allowed[0])}`;
     throw new ApiError('unsupported_parameter', `${path}${shown(name)} is not supported: leave it out${otherwise}.`, path + shown(name));
   }
 }
@@ -105,11 +141,11 @@ function flagIn(fields: Fields, name: string): boolean {
 }
 
 function stopsIn({ stop }: Fields): string[] {
-  const stops: unknown[] = Array.isArray(stop) ? stop : isGiven(stop) ? [stop] : [];
+  const stops: unknown[] = [stop ?? []].flat().filter((text) => text !== '');
   const isStop = (one: unknown): one is string =>
-    typeof one === 'string' && one !== '' && one.length <= stopLengthMax && one.isWellFormed();
+    typeof one === 'string' && one.length <= stopLengthMax && one.isWellFormed();
   if (stops.length <= stopsMax && stops.every(isStop)) return stops;
-  throw invalid('stop', `a string of 1 to ${stopLengthMax} characters, or a list of at most ${stopsMax} such strings`);
+  throw invalid('stop', `a string of at most ${stopLengthMax} characters, or a list of at most ${stopsMax} such strings`);
 }
 
 function checkLength(characters: number, param: string, model: ServedModel): void {
@@ -147,15 +183,15 @@ function chatPromptOf(given: unknown, model: ServedModel): readonly number[] {
   }
   const messages = given.map((message: unknown, index) => messageOf(message, `messages[${index}]`));
   checkLength(messages.reduce((sum, { content }) => sum + content.length, 0), 'messages', model);
-  return model.tokenizer.encodeChat(messages);
+  return model.tokenizer.encodeChat(messages, localNow());
 }
 
 function messageOf(message: unknown, path: string): ChatMessage {
   if (!isFields(message)) throw invalid(path, 'an object with role and content');
-  refuseOthers(message, ['role', 'content', 'name'], `${path}.`);
+  refuseOthers(message, accepted.message, `${path}.`);
   const role = message['role'] === 'developer' ? 'system' : message['role'];
   if (role !== 'system' && role !== 'user' && role !== 'assistant') throw invalid(`${path}.role`, 'system, developer, user or assistant');
-  const { content } = message;
+  const content = message['content'] ?? (role === 'assistant' ? '' : undefined);
   if (typeof content === 'string') return { role, content: content.toWellFormed() };
   if (!Array.isArray(content)) throw invalid(`${path}.content`, 'a string or a list of text parts');
   const texts = content.map((part: unknown, index) => {

@@ -83,6 +83,33 @@ describe('completions', () => {
     }
   });
 
+  it("accepts each parameter of the library's type with a value that asks for nothing, and with null", async () => {
+    const { client } = await served();
+    const neutral: Record<Exclude<keyof OpenAI.ChatCompletionCreateParams, keyof typeof chat>, unknown> = {
+      audio: null, frequency_penalty: 0, function_call: 'auto', functions: [], logit_bias: {}, logprobs: false,
+      max_completion_tokens: 200, max_tokens: 200, metadata: {}, modalities: ['text'], moderation: null, n: 1,
+      parallel_tool_calls: true, prediction: { type: 'content', content: 'a' }, presence_penalty: 0,
+      prompt_cache_key: 'a', prompt_cache_options: {}, prompt_cache_retention: '24h', reasoning_effort: 'none',
+      response_format: { type: 'text' }, safety_identifier: 'a', seed: 1, service_tier: 'auto', stop: '', store: false,
+      stream: false, stream_options: { include_obfuscation: false }, tool_choice: 'auto', tools: [], top_logprobs: 0,
+      top_p: 1, user: 'a', verbosity: 'medium', web_search_options: null,
+    };
+    const nulls = Object.fromEntries(Object.keys(neutral).map((name) => [name, null]));
+    const others = { tools: [{ type: 'function' }], tool_choice: 'none', top_k: -1, min_p: 0, repetition_penalty: 1 };
+    for (const more of [neutral, nulls, others]) {
+      expect(await client.post('/chat/completions', { body: { ...chat, ...more } }))
+        .toMatchObject({ choices: [{ message: { content: tokenizer.decode(answer) } }] });
+    }
+  });
+
+  it.each(['b', null])('reads an earlier answer with the content %j and empty fields', async (content) => {
+    const { client } = await served();
+    const earlier = { role: 'assistant' as const, content, tool_calls: [], annotations: [], refusal: '', audio: null };
+    const { usage } = await client.chat.completions.create({ model, max_tokens: 1, messages: [earlier, ...messages] });
+    const plain = [{ role: 'assistant', content: content ?? '' }, ...messages];
+    expect(usage?.prompt_tokens).toBe(tokenizer.encodeChat(plain).length);
+  });
+
   it('streams chunks that the library joins to the same answer', async () => {
     const { client } = await served();
     const stream = client.chat.completions.stream({ ...chat, max_completion_tokens: 5, stream_options: { include_usage: true } });
@@ -129,7 +156,12 @@ describe('refusals', () => {
     [{ model, prompt: [shape.vocabulary] }, 400, 'invalid_value', 'prompt'],
     [{ ...continued, temperature: 3 }, 400, 'invalid_value', 'temperature'],
     [{ ...continued, max_tokens: 0 }, 400, 'invalid_value', 'max_tokens'],
-    [{ ...continued, stop: [''] }, 400, 'invalid_value', 'stop'],
+    [{ ...continued, stop: [1] }, 400, 'invalid_value', 'stop'],
+    [{ ...chat, tool_choice: 'required' }, 400, 'unsupported_parameter', 'tool_choice'],
+    [{ ...chat, tool_choice: 'auto', tools: [{ type: 'function' }] }, 400, 'unsupported_parameter', 'tools'],
+    [{ ...chat, modalities: ['text', 'audio'] }, 400, 'unsupported_parameter', 'modalities'],
+    [{ ...chat, repetition_penalty: 1.1 }, 400, 'unsupported_parameter', 'repetition_penalty'],
+    [{ model, messages: [{ role: 'assistant', tool_calls: [{}] }] }, 400, 'unsupported_parameter', 'messages[0].tool_calls'],
     [{ model, messages: [{ role: 'tool', content: '' }] }, 400, 'invalid_value', 'messages[0].role'],
     [{ model, messages: image }, 400, 'invalid_value', 'messages[0].content[0]'],
   ])('request %# is refused by the name of its parameter', async (body, status, code, param) => {

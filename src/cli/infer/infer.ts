@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { addAbortSignal, Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { localNow } from '../../inference/local-now.ts';
 import { counted, grouped, printableJson, printableLines } from '../../kernel/plain-words.ts';
 import { generate } from '../../ml/language/generation.ts';
 import type { Sampling } from '../../ml/transformer/sampling.ts';
@@ -67,7 +68,9 @@ const isChat = ({ chat, system }: InferFlags): boolean => chat === true || syste
 
 function promptOf({ tokenizer, shape }: LanguageModel, text: string, flags: InferFlags): number[] {
   const system = flags.system === undefined ? [] : [{ role: 'system', content: flags.system }];
-  const prompt = isChat(flags) ? tokenizer.encodeChat([...system, { role: 'user', content: text }]) : tokenizer.encode(text);
+  const prompt = isChat(flags)
+    ? tokenizer.encodeChat([...system, { role: 'user', content: text }], localNow())
+    : tokenizer.encode(text);
   if (prompt.length === 0) throw new CommandRefused('the text is empty, and the model needs at least one token to continue');
   if (prompt.length < shape.contextTokens) return prompt;
   const sizes = `the prompt has ${grouped(prompt.length)} tokens, and the model's context holds ${grouped(shape.contextTokens)}`;

@@ -1,11 +1,11 @@
 /**
  * Chat templates: Jinja programs that turn messages into the text that an instruction model was trained on (transformers, "Chat
  * templates"). A template comes with the model and is untrusted, so its steps and the sizes of its values are bounded.
- *
- * `strftime_now` is not defined, so that a prompt does not depend on the clock. Llama 3's templates then use a date of their own.
  */
 import { Environment, Interpreter, Template } from '@huggingface/jinja';
 import { grouped, truncated } from '../../kernel/plain-words.ts';
+import { scenarioTime, strftime } from './local-time.ts';
+import type { LocalTime } from './local-time.ts';
 import { refuse, refusingAs } from './refused.ts';
 
 export interface ChatMessage {
@@ -64,12 +64,18 @@ const globals = {
 };
 
 /** The text after which the assistant answers. `specialTokens` has variables such as `bos_token`. */
-export function renderChat(template: string, messages: readonly ChatMessage[], specialTokens: Readonly<Record<string, string>>): string {
+export function renderChat(
+  template: string,
+  messages: readonly ChatMessage[],
+  specialTokens: Readonly<Record<string, string>>,
+  now: LocalTime = scenarioTime,
+): string {
   if (template.length > templateCharactersMax) refuse(`the chat template has more than ${grouped(templateCharactersMax)} characters`);
   return refusingAs('the chat template fails', () => {
     const environment = new Environment();
     const variables = { ...globals, ...specialTokens, messages, tools: null, documents: null, add_generation_prompt: true };
     for (const [name, value] of Object.entries(variables)) environment.set(name, value);
+    environment.set('strftime_now', (format: unknown) => strftime(String(format), now));
     return String(new BoundedInterpreter(environment).run(new Template(template).parsed).value);
   });
 }

@@ -6,6 +6,7 @@ import { renderChat } from './chat-template.ts';
 import type { ChatMessage } from './chat-template.ts';
 import { decodeJson, maybe, parseJsonObject } from './json-files.ts';
 import type { JsonObject } from './json-files.ts';
+import type { LocalTime } from './local-time.ts';
 import { refuse, refusingAs } from './refused.ts';
 import { newTextStream } from './text-stream.ts';
 import type { TextStream } from './text-stream.ts';
@@ -27,8 +28,8 @@ export interface Tokenizer {
   /** With the tokens that the model expects around a text, such as Llama's first token. */
   readonly encode: (text: string) => number[];
   readonly hasChatTemplate: boolean;
-  /** The prompt after which the assistant answers. */
-  readonly encodeChat: (messages: readonly ChatMessage[]) => number[];
+  /** The prompt after which the assistant answers. Without `now`, a template sees a fixed time. */
+  readonly encodeChat: (messages: readonly ChatMessage[], now?: LocalTime) => number[];
   /** Skips special tokens, and those that the tokenizer does not have. */
   readonly decode: (tokens: readonly number[]) => string;
   /** Decodes the tokens that follow `prompt`, one by one. */
@@ -84,9 +85,10 @@ export function tokenizerOf(files: TokenizerFiles, vocabulary: number, within: D
   return {
     encode: (text) => encode(text, true),
     hasChatTemplate: template !== undefined,
-    encodeChat: (messages) => {
+    encodeChat: (messages, now) => {
       if (template === undefined) refuse('this model has no chat template: it only continues a text');
-      return encode(refusingAs('the chat template fails', () => within(() => renderChat(template, messages, specialTokens))), false);
+      const render = (): string => renderChat(template, messages, specialTokens, now);
+      return encode(refusingAs('the chat template fails', () => within(render)), false);
     },
     decode,
     newStream: (prompt = []) => newTextStream(decode, hasText, prompt),
