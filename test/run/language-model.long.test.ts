@@ -41,7 +41,10 @@ it('a run downloads a model that is named on the hub, and its replay needs only 
     file(bytes, `"${createHash('sha256').update(bytes).digest('hex')}"`)(request, response);
   });
   onTestFinished(() => void vi.unstubAllEnvs());
-  const environment = { HF_ENDPOINT: hub.url, HF_HUB_OFFLINE: '0', HF_TOKEN: '', XDG_CACHE_HOME: join(folder, 'cache') };
+  const environment = {
+    HF_ENDPOINT: hub.url, HF_HUB_OFFLINE: '0', HF_TOKEN: '', HF_HUB_CACHE: join(folder, 'cache'),
+    HF_HOME: join(folder, 'cache'), XDG_CACHE_HOME: join(folder, 'cache'),
+  };
   for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value);
   const run = await orreryHere(['run', 'shared.yaml', '--out', 'kept', '--no-report', '--set', 'inference.model=some/model'], { folder });
   expect(run.stdout, run.stderr).toMatch(/^verdict=pass /mu);

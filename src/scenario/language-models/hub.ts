@@ -1,23 +1,25 @@
 /**
- * A model's files from a Hugging Face hub, through a cache: `CACHE/OWNER--NAME/COMMIT/FILE`, with `refs/REVISION` naming the commit.
+ * A model's files from a Hugging Face hub, through a cache.
  *
  * The hub answers `HEAD /OWNER/NAME/resolve/REVISION/FILE` with the commit and the file's digest (huggingface_hub, file_download.py).
  * All files come from one commit. A file gets its name in the cache only after its digest was checked.
  */
-import { createHash, randomUUID } from 'node:crypto';
-import { createReadStream, existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { createHash } from 'node:crypto';
+import { createReadStream, statSync } from 'node:fs';
+import { basename } from 'node:path';
 import { LanguageModelRefused, refuse } from '../../ml/language/refused.ts';
 import { fetchOutside } from '../../platform/outgoing-http.ts';
-import { orRefuseAs } from '../../platform/system-words.ts';
-import { fetchedDataFolder } from '../data/data-folders.ts';
-import { download, DownloadInterrupted, DownloadRefused, reasonOf } from '../data/fetch/download.ts';
+import { downloadChecked } from '../data/fetch/checked-download.ts';
+import { AttemptFailed, DownloadRefused, reasonOf, withRetries } from '../data/fetch/download.ts';
 import { usualPatience } from '../data/fetch/fetch-data.ts';
 import type { FetchOptions } from '../data/fetch/fetch-data.ts';
+import { isTransient } from '../data/fetch/retry-after.ts';
+import { HubCache, isCommit } from './hub-cache.ts';
+import { endpointOf, givenAuthorization, offlineVariable, storedAuthorization, timeoutMsIn } from './hub-settings.ts';
 import type { ModelFiles } from './model-files.ts';
 
 export interface HubOptions extends Pick<FetchOptions, 'patience'> {
-  /** For HF_ENDPOINT, HF_TOKEN, HF_HUB_OFFLINE and the user's cache folder. */
+  /** For the variables of Hugging Face and the user's cache folder. */
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly signal?: AbortSignal;
   /** Told lines for people: the progress of downloads, at most one a second, and why one is repeated. */
@@ -35,154 +37,191 @@ export function hubNameOf(text: string): HubName | undefined {
   return repository === undefined || repository.includes('--') ? undefined : { repository, revision };
 }
 
-interface Hub extends HubOptions {
+interface Hub extends Required<HubOptions> {
   /** Of the repository. */
   readonly url: string;
-  readonly authorization: string | undefined;
+  readonly cache: HubCache;
+  /** Becomes that of the stored login when the hub asks for one. */
+  authorization: string | undefined;
+  /** Whether the cache has stood in for the hub. From then on, only files that the model needs are waited for. */
+  hasFailed: boolean;
 }
 
-/** The hub did not answer, so the cache may stand in for it. */
-class HubUnreachable extends LanguageModelRefused {}
+/** The hub did not answer or gave no access, so the cache may stand in for it. */
+class HubUnavailable extends LanguageModelRefused {}
 
-const isCommit = (text: string): boolean => /^[0-9a-f]{40}$/u.test(text);
 const redirectsMax = 5;
 const progressEveryMs = 1_000;
+/** A machine without a network gets its message after fewer attempts than a busy hub is given. */
+const unansweredMax = 3;
 
 /** Throws `LanguageModelRefused` or `DownloadInterrupted`, and so does the result. */
 export async function hubFiles({ repository, revision }: HubName, options: HubOptions): Promise<ModelFiles> {
-  const { environment } = options;
-  const data = fetchedDataFolder(environment) ?? refuse('there is no home folder for the cache of models: set XDG_CACHE_HOME');
-  const cache = join(dirname(data), 'models', repository.replace('/', '--'));
-  const hub = /^(?:1|true|yes|on)$/iu.test(environment['HF_HUB_OFFLINE'] ?? '') ? undefined : hubOf(repository, options);
-  const commit = isCommit(revision) ? revision : await commitOf(hub, revision, join(cache, 'refs', encodeURIComponent(revision)));
+  const { environment, signal = new AbortController().signal, patience = usualPatience, tell = () => {} } = options;
+  const cache = new HubCache(repository, environment);
+  const offline = offlineVariable(environment);
+  if (offline !== undefined) return cachedFiles(cache, revision, offline);
+  const hub: Hub = {
+    environment, signal, patience, tell, cache, hasFailed: false,
+    url: `${endpointOf(environment)}/${repository}`, authorization: givenAuthorization(environment),
+  };
+  const commit = isCommit(revision) ? revision : await commitOf(hub, revision);
   return async (name, bytesMax) => {
-    const path = join(cache, commit, name);
-    if (existsSync(path)) return path;
-    if (existsSync(`${path}.absent`)) return undefined;
-    if (hub === undefined) refuse(`${name} is not in the cache, and HF_HUB_OFFLINE forbids downloads`);
-    const url = `${hub.url}/resolve/${commit}/${name}`;
-    const headers = await describe(hub, url);
-    if (headers === undefined) {
-      // A hub that has not given config.json may not know the commit at all, so its answer is not remembered.
-      if (existsSync(join(cache, commit, 'config.json'))) writeWhole(`${path}.absent`, '');
-      return undefined;
-    }
-    await fetchFile(hub, { url, path, bytesMax, digest: digestIn(headers, name) });
-    return path;
+    const cached = cache.find(commit, name);
+    if (cached !== undefined || cache.isAbsent(commit, name)) return cached;
+    const digest = await digestOnHub(hub, commit, name);
+    if (digest === undefined) return undefined;
+    return cache.adoptBlob(commit, name, digest) ?? fetchFile(hub, { commit, name, bytesMax, digest });
   };
 }
 
-function hubOf(repository: string, options: HubOptions): Hub {
-  const endpoint = URL.parse(options.environment['HF_ENDPOINT'] || 'https://huggingface.co');
-  if (endpoint?.protocol !== 'http:' && endpoint?.protocol !== 'https:') refuse('HF_ENDPOINT is not an HTTP or HTTPS URL');
-  if (endpoint.username + endpoint.password !== '') refuse('HF_ENDPOINT may not hold a user name or a password: set HF_TOKEN');
-  const token = options.environment['HF_TOKEN']?.trim() ?? '';
-  // `fetch` would quote such a token in its error.
-  if (!/^[!-~]*$/u.test(token)) refuse('HF_TOKEN holds a character that no token has');
-  const url = `${endpoint.origin}${endpoint.pathname.replace(/\/$/u, '')}/${repository}`;
-  return { ...options, url, authorization: token === '' ? undefined : `Bearer ${token}` };
+function cachedFiles(cache: HubCache, revision: string, variable: string): ModelFiles {
+  const missing = `is not in the cache, and ${variable} forbids downloads`;
+  const commit = isCommit(revision) ? revision : cache.commitOf(revision) ?? refuse(`it is no folder and ${missing}`);
+  return async (name) => {
+    const cached = cache.find(commit, name);
+    if (cached !== undefined || cache.isAbsent(commit, name) || cache.seemsAbsent(commit, name)) return cached;
+    return refuse(`${name} ${missing}`);
+  };
 }
 
-/** Asks the hub what a branch or tag names now, and remembers it in the file `ref` for times without a hub. */
-async function commitOf(hub: Hub | undefined, revision: string, ref: string): Promise<string> {
-  const stored = existsSync(ref) ? orRefuseAs(LanguageModelRefused, 'read', ref, () => readFileSync(ref, 'utf8')) : '';
-  const known = isCommit(stored) ? stored : undefined;
-  if (hub === undefined) return known ?? refuse('it is no folder and is not in the cache, and HF_HUB_OFFLINE forbids downloads');
+const urlOf = (hub: Hub, revision: string, name: string): string =>
+  `${hub.url}/resolve/${encodeURIComponent(revision)}/${name}`;
+
+/** Asks the hub what a branch or tag names now, and remembers it for times without a hub. */
+async function commitOf(hub: Hub, revision: string): Promise<string> {
+  const known = hub.cache.commitOf(revision);
   try {
-    const headers = await describe(hub, `${hub.url}/resolve/${encodeURIComponent(revision)}/config.json`)
+    const headers = await describe(hub, urlOf(hub, revision, 'config.json'), known === undefined)
       ?? refuse(`it is no folder, and ${hub.url} has no config.json at the revision ${revision}`);
     const commit = headers.get('x-repo-commit') ?? '';
-    if (!isCommit(commit)) refuse(`${hub.url} names no commit in its answer: is HF_ENDPOINT a model hub?`);
-    if (commit !== known) writeWhole(ref, commit);
+    if (!isCommit(commit)) {
+      throw new HubUnavailable(`${hub.url} names no commit in its answer: is HF_ENDPOINT a model hub?`);
+    }
+    if (commit !== known) hub.cache.noteCommit(revision, commit);
     return commit;
   } catch (error) {
-    if (!(error instanceof HubUnreachable) || known === undefined) throw error;
-    hub.tell?.(`${error.message}; using the cached copy`);
+    if (!(error instanceof HubUnavailable) || known === undefined) throw error;
+    hub.hasFailed = true;
+    hub.tell(`${error.message}; using the cached copy`);
     return known;
   }
 }
 
-/** The headers that describe a file; undefined if there is none. A redirect to another host, where large files lie, has them already. */
-async function describe(hub: Hub, url: string): Promise<Headers | undefined> {
+/** Undefined if the repository has no such file. */
+async function digestOnHub(hub: Hub, commit: string, name: string): Promise<string | undefined> {
+  const isNeeded = !hub.cache.seemsAbsent(commit, name);
+  try {
+    const headers = await describe(hub, urlOf(hub, commit, name), isNeeded || !hub.hasFailed);
+    if (headers !== undefined) return digestIn(headers) ?? refuse(`the hub names no digest for ${name}`);
+    hub.cache.noteAbsent(commit, name);
+  } catch (error) {
+    if (!(error instanceof HubUnavailable) || isNeeded) throw error;
+    hub.hasFailed = true;
+    hub.tell(`${name} is not in the cached copy, and the hub does not say whether it exists; going on without it`);
+  }
+  return undefined;
+}
+
+/** The headers that describe a file; undefined if there is none. A redirect to the store of large files has them. */
+async function describe(hub: Hub, url: string, retries: boolean): Promise<Headers | undefined> {
   for (let redirects = 0, at = new URL(url); redirects <= redirectsMax; redirects += 1) {
-    const { status, headers } = await head(hub, at);
+    const { status, headers } = await head(hub, at, retries);
+    if (status === 200) return headers;
     const next = status >= 300 && status < 400 ? URL.parse(headers.get('location') ?? '', at.href) : null;
-    if (status === 200 || (next !== null && next.origin !== at.origin && headers.has('x-linked-etag'))) return headers;
-    if (next === null) return refuseStatus(hub, status, headers.get('x-error-code'));
-    if (next.origin !== at.origin) refuse(`${hub.url} redirects to ${next.origin}: set HF_ENDPOINT to that hub`);
+    if (next === null) {
+      const code = headers.get('x-error-code');
+      return deniesAccess(status, code) && logIn(hub) ? describe(hub, url, retries) : refuseStatus(hub, status, code);
+    }
+    const isLast = next.origin !== at.origin || (headers.has('x-linked-etag') && headers.has('x-repo-commit'));
+    if (isLast && digestIn(headers) !== undefined) return headers;
+    if (next.protocol !== at.protocol && next.protocol !== 'https:') {
+      refuse(`${hub.url} redirects to ${next.origin}, without TLS: set HF_ENDPOINT to that hub if you trust it`);
+    }
     at = next;
   }
   return refuse(`${url} redirects more than ${redirectsMax} times`);
 }
 
-async function head({ authorization, signal, patience = usualPatience }: Hub, url: URL): Promise<Response> {
-  const headers = { 'accept-encoding': 'identity', ...(authorization === undefined ? {} : { authorization }) };
-  const signals = [AbortSignal.timeout(patience.silenceMsMax), ...(signal === undefined ? [] : [signal])];
-  try {
-    return await fetchOutside(url, { method: 'HEAD', headers, redirect: 'manual', signal: AbortSignal.any(signals) });
-  } catch (error) {
-    if (signal?.aborted === true) throw new DownloadInterrupted('interrupted');
-    throw new HubUnreachable(`the hub ${url.origin} cannot be reached: ${reasonOf(error)}`);
-  }
+/** The stored token waits until it is needed, so that a mirror of public models never sees it. */
+function logIn(hub: Hub): boolean {
+  if (hub.authorization !== undefined) return false;
+  hub.authorization = storedAuthorization(hub.environment);
+  return hub.authorization !== undefined;
 }
+
+async function head(hub: Hub, url: URL, retries: boolean): Promise<Response> {
+  const { authorization, signal, patience } = hub;
+  const headers: Record<string, string> = { 'accept-encoding': 'identity' };
+  if (authorization !== undefined && url.origin === new URL(hub.url).origin) headers['authorization'] = authorization;
+  const timeoutMs = timeoutMsIn(hub.environment, 'HF_HUB_ETAG_TIMEOUT') ?? patience.silenceMsMax;
+  let unanswered = 0;
+  const failed = (error: unknown): never => {
+    unanswered += 1;
+    const message = `the hub ${url.origin} cannot be reached: ${reasonOf(error)}`;
+    throw retries && unanswered < unansweredMax ? new AttemptFailed(message) : new HubUnavailable(message);
+  };
+  const attempt = async (): Promise<Response> => {
+    const ended = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
+    const answer = await fetchOutside(url, { method: 'HEAD', headers, redirect: 'manual', signal: ended }).catch(failed);
+    if (!retries || !isTransient(answer.status)) return answer;
+    throw new AttemptFailed(`the hub answers with the status ${answer.status}`, answer.headers);
+  };
+  const onRetry = retryNotice(hub, basename(url.pathname));
+  return withRetries({ url: hub.url, ...patience, signal, onRetry }, attempt).catch((error: unknown) => {
+    throw error instanceof DownloadRefused ? new HubUnavailable(error.message) : error;
+  });
+}
+
+const retryNotice = (hub: Hub, name: string) => (reason: string): void => hub.tell(`${name}: ${reason}; trying again`);
+
+const deniesAccess = (status: number, code: string | null): boolean =>
+  code === 'RepoNotFound' || status === 401 || status === 403;
 
 /** Returns only for a file that the repository does not have. */
 function refuseStatus({ url, authorization }: Hub, status: number, code: string | null): undefined {
-  const token = authorization === undefined ? 'set HF_TOKEN to a token that may read it' : 'check that HF_TOKEN may read it';
-  if (code === 'GatedRepo') refuse(`it is gated: accept its terms at ${url}, and ${token}`);
+  const token = authorization === undefined
+    ? 'set HF_TOKEN to a token that may read it'
+    : 'check that HF_TOKEN, or else the stored login, may read it';
+  if (code === 'GatedRepo') throw new HubUnavailable(`it is gated: accept its terms at ${url}, and ${token}`);
   if (code === 'RevisionNotFound') refuse(`${url} has no such revision`);
-  if (code === 'RepoNotFound' || status === 401 || status === 403) {
-    refuse(`it is no folder, and ${url} does not exist or is private (status ${status}): check the name, or ${token}`);
+  if (deniesAccess(status, code)) {
+    const problem = `it is no folder, and ${url} does not exist or is private (status ${status})`;
+    throw new HubUnavailable(`${problem}: check the name, or ${token}`);
   }
-  if (status !== 404) throw new HubUnreachable(`${url} answers with the status ${status}`);
+  if (status !== 404) throw new HubUnavailable(`${url} answers with the status ${status}`);
 }
 
 /** SHA-256 for a large file, and Git's SHA-1 of a blob for a small one. */
-function digestIn(headers: Headers, name: string): string {
+function digestIn(headers: Headers): string | undefined {
   const tag = headers.get('x-linked-etag') ?? headers.get('etag') ?? '';
-  return /^(?:W\/)?"([0-9a-f]{40}|[0-9a-f]{64})"$/u.exec(tag)?.[1] ?? refuse(`the hub names no digest for ${name}`);
+  return /^(?:W\/)?"?([0-9a-f]{40}|[0-9a-f]{64})"?$/u.exec(tag)?.[1];
 }
 
 interface HubFile {
-  readonly url: string;
-  readonly path: string;
+  readonly commit: string;
+  readonly name: string;
   readonly bytesMax: number;
   readonly digest: string;
 }
 
-/**
- * Several processes may fetch one file at once, so each writes a part of its own. An unfinished part is left as `FILE.part`, and the
- * next process takes it over by renaming it.
- */
-async function fetchFile(hub: Hub, { url, path, bytesMax, digest }: HubFile): Promise<void> {
-  const [name, folder] = [basename(path), dirname(path)];
-  const [left, part] = [`${path}.part`, `${path}.part-${randomUUID()}`];
-  inCache(folder, () => mkdirSync(folder, { recursive: true }));
-  movePart(left, part);
-  try {
-    const { authorization, signal = new AbortController().signal, patience = usualPatience, tell = () => {} } = hub;
-    const onRetry = (reason: string): void => tell(`${name}: ${reason}; trying again`);
-    await download({ url, authorization, part, bytesMax, ...patience, signal, onProgress: progressOf(name, tell), onRetry });
+/** Returns the file's path in the cache. */
+async function fetchFile(hub: Hub, { commit, name, bytesMax, digest }: HubFile): Promise<string> {
+  const { authorization, signal, patience, tell } = hub;
+  const path = hub.cache.pathFor(commit, name);
+  const damageOf = async (part: string): Promise<string | undefined> => {
     const found = await digestOf(part, digest.length === 40);
-    inCache(path, () => (found === digest ? renameSync(part, path) : rmSync(part)));
-    if (found !== digest) refuse(`${name} arrived damaged and was deleted: its digest is ${found}, and the hub names ${digest}`);
-  } catch (error) {
-    // Another process finished first, and removed this part.
-    if (existsSync(path) && !(error instanceof DownloadInterrupted)) return;
-    movePart(part, left);
+    if (found === digest) return undefined;
+    return `${name} arrived damaged and was deleted: its digest is ${found}, and the hub names ${digest}`;
+  };
+  await downloadChecked({
+    url: urlOf(hub, commit, name), isImmutable: true, authorization, path, bytesMax, damageOf, signal, ...patience,
+    silenceMsMax: timeoutMsIn(hub.environment, 'HF_HUB_DOWNLOAD_TIMEOUT') ?? patience.silenceMsMax,
+    onProgress: progressOf(name, tell), onRetry: retryNotice(hub, name),
+  }).catch((error: unknown) => {
     throw error instanceof DownloadRefused ? new LanguageModelRefused(error.message) : error;
-  }
-  for (const other of readdirSync(folder)) if (other.startsWith(`${name}.part`)) rmSync(join(folder, other), { force: true });
-}
-
-function movePart(from: string, to: string): void {
-  try {
-    renameSync(from, to);
-    renameSync(`${from}.etag`, `${to}.etag`);
-  } catch {
-    // There is no part to continue, so the download begins at the first byte.
-    rmSync(`${from}.etag`, { force: true });
-  }
+  });
+  return path;
 }
 
 function progressOf(name: string, tell: (line: string) => void): (bytes: number, total: number | undefined) => void {
@@ -199,15 +238,4 @@ async function digestOf(path: string, isGitBlob: boolean): Promise<string> {
   const hash = isGitBlob ? createHash('sha1').update(`blob ${statSync(path).size}\0`) : createHash('sha256');
   for await (const chunk of createReadStream(path, { highWaterMark: 1024 * 1024 })) hash.update(chunk as Buffer);
   return hash.digest('hex');
-}
-
-const inCache = (path: string, write: () => unknown): unknown => orRefuseAs(LanguageModelRefused, 'write', path, write);
-
-function writeWhole(path: string, text: string): void {
-  const temporary = `${path}.${randomUUID()}`;
-  inCache(path, () => {
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(temporary, text);
-    renameSync(temporary, path);
-  });
 }

@@ -1,7 +1,9 @@
-import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { createHash, randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync, globSync, mkdirSync, readFileSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { DownloadInterrupted } from '../../../src/scenario/data/fetch/download.ts';
 import { openModel } from '../../../src/scenario/language-models/open-model.ts';
 import type { OpenOptions } from '../../../src/scenario/language-models/open-model.ts';
@@ -52,7 +54,7 @@ async function mockHub(...storeAnswers: readonly Answer[]) {
   });
   const folder = join(cache, 'orrery/models/some--model', commit);
   const weightFiles = (): string[] => readdirSync(folder).filter((name) => name.startsWith('model.safetensors'));
-  return { seen, store, behaviour, told, options, folder, weightFiles };
+  return { url, cache, seen, store, behaviour, told, options, folder, weightFiles };
 }
 
 async function firstBlock(options: OpenOptions, name = 'some/model'): Promise<string> {
@@ -144,4 +146,111 @@ it('does not repeat a malformed token or a password in its message', async () =>
   for (const environment of [{ HF_TOKEN: 'secret\nsecret' }, { HF_ENDPOINT: withPassword }]) {
     await expect(openModel('some/model', options(environment))).rejects.toThrow(/^(?!.*secret).*HF_TOKEN/su);
   }
+});
+
+it.each<[string, Answer]>([
+  ['429', status(429, { 'retry-after': '0' })], ['500', status(500)], ['503', status(503)], ['522', status(522)],
+  ['a broken connection', (request) => request.socket.destroy()],
+])('loads a model although the first request for each file gets %s', async (_name, failure) => {
+  const { behaviour, options } = await mockHub(file(weights, storedTag));
+  const [{ answer }, asked] = [behaviour, new Set<string>()];
+  behaviour.answer = (request, response) => {
+    const line = `${request.method} ${request.url}`;
+    (asked.has(line) || line.includes('/api/') ? answer : failure)(request, response);
+    asked.add(line);
+  };
+  expect(await firstBlock(options())).toBe(expected);
+});
+
+const rest: Answer = (request, response) => {
+  const first = Number(/\d+/u.exec(request.headers.range ?? '0'));
+  response.writeHead(206, { 'content-range': `bytes ${first}-${weights.length - 1}/${weights.length}` });
+  response.end(weights.subarray(first));
+};
+
+it('takes over the part of a killed process, also from a store without validators', async () => {
+  const { store, options, folder, weightFiles } = await mockHub(beginning(1_000, weights, {}), status(404), rest);
+  const program = `const { hubFiles } = await import(process.argv[1]);
+    const files = await hubFiles({ repository: 'some/model', revision: 'main' }, { environment: process.env });
+    await files('model.safetensors', 1e9);`;
+  const hubModule = new URL('../../../src/scenario/language-models/hub.ts', import.meta.url).href;
+  const child = spawn(process.execPath, ['-e', program, hubModule], { env: options().environment });
+  onTestFinished(() => void child.kill());
+  const hasBegun = (): boolean => weightFiles().some((name) => statSync(join(folder, name)).size === 1_000);
+  await vi.waitUntil(() => existsSync(folder) && hasBegun(), patiently);
+  child.kill('SIGKILL');
+  await once(child, 'close');
+  await expect(firstBlock(options())).rejects.toThrow('404');
+  expect(weightFiles()).toEqual(['model.safetensors.part']);
+  expect([await firstBlock(options()), store.asked.at(-1)]).toEqual([expected, 'bytes=1000-']);
+});
+
+it.each([
+  ['sound', weights.subarray(0, 500), ['bytes=500-']], ['damaged', Buffer.alloc(500), ['bytes=500-', 'whole']],
+])('gets the right file from the %s part of another machine', async (_name, part, asked) => {
+  const { store, options, folder, weightFiles } = await mockHub(rest);
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, `model.safetensors.part-${randomUUID()}`), part);
+  expect([await firstBlock(options()), store.asked, weightFiles()]).toEqual([expected, asked, ['model.safetensors']]);
+});
+
+it('follows a mirror to another hub, without the token', async () => {
+  const { url, seen, options } = await mockHub(file(weights, storedTag));
+  const mirror = await serve((request, response) => status(308, { location: url + request.url })(request, response));
+  expect(await firstBlock(options({ HF_ENDPOINT: mirror.url, HF_TOKEN: 'hf_secret' }))).toBe(expected);
+  expect([...seen.tokens]).toEqual([undefined]);
+});
+
+it('shows the stored login only to a hub that asks for one', async () => {
+  const { seen, behaviour, options } = await mockHub(file(weights, storedTag));
+  const [{ answer }, HF_HOME] = [behaviour, temporaryFolder()];
+  writeFileSync(join(HF_HOME, 'token'), 'hf_stored\n');
+  await openModel('public/model', options({ HF_HOME }));
+  expect([...seen.tokens]).toEqual([undefined]);
+  behaviour.answer = (request, response) =>
+    (request.headers.authorization === 'Bearer hf_stored' ? answer : status(401))(request, response);
+  await expect(firstBlock(options({ HF_HOME, HF_HUB_DISABLE_IMPLICIT_TOKEN: '1' }))).rejects.toThrow('status 401');
+  expect(await firstBlock(options({ HF_HOME }))).toBe(expected);
+});
+
+/** Writes the model as `hf download` does. */
+function fillSharedCache(cache: string, snapshot = commit): void {
+  const folder = join(cache, 'models--some--model');
+  for (const inner of ['blobs', 'refs', `snapshots/${snapshot}`]) mkdirSync(join(folder, inner), { recursive: true });
+  writeFileSync(join(folder, 'refs/main'), snapshot);
+  for (const name of ['config.json', 'tokenizer.json', 'model.safetensors']) {
+    const bytes = readFileSync(join(tinyFolder, name));
+    const digest = createHash('sha256').update(bytes).digest('hex');
+    writeFileSync(join(folder, 'blobs', digest), bytes);
+    symlinkSync(`../../blobs/${digest}`, join(folder, 'snapshots', snapshot, name));
+  }
+}
+
+it.each([
+  ['.cache/huggingface/hub', { XDG_CACHE_HOME: '' }], ['hf/hub', { HF_HOME: '~/hf' }],
+  ['big', { HF_HOME: '~/hf', HF_HUB_CACHE: '${HOME}/big' }],
+])('uses the cache of Hugging Face in %s: offline, without access, and with the hub', async (place, variables) => {
+  const { cache, store, behaviour, options } = await mockHub(status(404));
+  const [{ answer }, environment] = [behaviour, { ...variables, HOME: cache }];
+  fillSharedCache(join(cache, place));
+  const sharedFiles = (): string[] => globSync('models--*/**', { cwd: join(cache, place) });
+  const before = sharedFiles();
+  expect(await firstBlock(options({ ...environment, TRANSFORMERS_OFFLINE: '1' }))).toBe(expected);
+  for (behaviour.answer of [status(503), status(401), answer]) expect(await firstBlock(options(environment))).toBe(expected);
+  expect([store.asked, sharedFiles()]).toEqual([[], before]);
+});
+
+it('takes unchanged weights from an earlier commit in that cache', async () => {
+  const { cache, store, options } = await mockHub(status(404));
+  fillSharedCache(join(cache, 'huggingface/hub'), 'b'.repeat(40));
+  expect([await firstBlock(options()), store.asked]).toEqual([expected, []]);
+  expect(await firstBlock(options({ HF_HUB_OFFLINE: '1' }), `some/model@${commit}`)).toBe(expected);
+});
+
+it('downloads into HF_HOME what the usual folder lacks', async () => {
+  const { options } = await mockHub(file(weights, storedTag));
+  const HF_HOME = temporaryFolder();
+  await openModel('some/model', options());
+  expect(await firstBlock(options({ HF_HOME }))).toBe(expected);
+  expect(readdirSync(join(HF_HOME, 'orrery/some--model', commit))).toEqual(['model.safetensors']);
 });

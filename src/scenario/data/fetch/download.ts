@@ -10,6 +10,7 @@ import { open, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { setTimeout as wait } from 'node:timers/promises';
 import { printable } from '../../../kernel/plain-words.ts';
 import { fetchOutside } from '../../../platform/outgoing-http.ts';
+import { isTransient, retryAfterMs } from './retry-after.ts';
 
 /** A download that cannot succeed, or did not in all attempts: words for the user. */
 export class DownloadRefused extends Error {
@@ -27,8 +28,10 @@ export interface DownloadRequest {
   readonly url: string;
   /** The value of the header Authorization. `fetch` drops it at a redirect to another origin. */
   readonly authorization?: string | undefined;
-  /** The file that arrives; ends in ".part". */
+  /** The file that arrives. */
   readonly part: string;
+  /** Whether the URL always names the same bytes, so that a part can be continued without a validator. */
+  readonly isImmutable?: boolean;
   /** No more than this is taken. */
   readonly bytesMax: number;
   readonly attemptsMax: number;
@@ -43,25 +46,59 @@ export interface DownloadRequest {
   readonly onRetry: (reason: string) => void;
 }
 
+type Retries = Pick<DownloadRequest, 'url' | 'attemptsMax' | 'retryMs' | 'signal' | 'onRetry'>;
+
 /** An attempt that may go better the next time. */
-class AttemptFailed extends Error {
+export class AttemptFailed extends Error {
   static override readonly name = 'AttemptFailed';
+  /** The wait that the server asked for. */
+  readonly waitMs: number;
+
+  constructor(message: string, headers?: Headers) {
+    super(message);
+    this.waitMs = headers === undefined ? 0 : retryAfterMs(headers, Date.now());
+  }
 }
+
+/** A server that asks for a longer wait ends the download. */
+const askedWaitMsMax = 600_000;
 
 /** Brings the whole file into its part. Throws `DownloadRefused` or `DownloadInterrupted`. */
 export async function download(request: DownloadRequest): Promise<void> {
-  for (let attempt = 1; ; attempt += 1) {
+  let bytesMost = (await knownPart(request)).bytes;
+  const hasAdvanced = async (): Promise<boolean> => {
+    const before = bytesMost;
+    bytesMost = Math.max(before, (await knownPart(request)).bytes);
+    return bytesMost > before;
+  };
+  await withRetries(request, () => attemptOnce(request), hasAdvanced);
+}
+
+/**
+ * Repeats `attempt` while it throws `AttemptFailed`. The count begins again with an attempt that has advanced.
+ * Throws `DownloadRefused` or `DownloadInterrupted`.
+ */
+export async function withRetries<Result>(
+  { url, attemptsMax, retryMs, signal, onRetry }: Retries,
+  attempt: () => Promise<Result>,
+  hasAdvanced?: () => Promise<boolean>,
+): Promise<Result> {
+  for (let attempts = 1; ; attempts += 1) {
     try {
-      return await attemptOnce(request);
+      return await attempt();
     } catch (error) {
-      if (request.signal.aborted) throw new DownloadInterrupted('interrupted');
+      if (signal.aborted) throw new DownloadInterrupted('interrupted');
       if (!(error instanceof AttemptFailed)) throw error;
-      if (attempt >= request.attemptsMax) {
-        throw new DownloadRefused(`${request.url} could not be fetched in ${attempt} attempts: ${error.message}`);
+      if (await hasAdvanced?.()) attempts = 1;
+      const { message, waitMs } = error;
+      const reason = waitMs === 0 ? message : `${message}, with a request to wait ${Math.ceil(waitMs / 1_000)} s`;
+      if (waitMs > askedWaitMsMax) throw new DownloadRefused(`${url}: ${reason}; try again after that`);
+      if (attempts >= attemptsMax) {
+        throw new DownloadRefused(`${url} could not be fetched in ${attempts} attempts: ${reason}`);
       }
-      request.onRetry(error.message);
+      onRetry(reason);
+      await pause(Math.max(waitMs, retryMs * 2 ** (attempts - 1)), signal);
     }
-    await pause(request.retryMs * 2 ** (attempt - 1), request.signal);
   }
 }
 
@@ -75,10 +112,12 @@ async function pause(delayMs: number, signal: AbortSignal): Promise<void> {
 
 async function attemptOnce(request: DownloadRequest): Promise<void> {
   const { url, part, bytesMax } = request;
-  const known = await knownPart(part);
+  const known = await knownPart(request);
   const silence = new SilenceGuard(request.silenceMsMax, request.signal);
   try {
     const response = await answerTo(request, known, silence.signal);
+    const isComplete = response.status === 416 && response.headers.get('content-range') === `bytes */${known.bytes}`;
+    if (isComplete && known.bytes > 0) return;
     const begin = await beginningOf(response, known, request);
     const total = totalOf(response, begin);
     if (total !== undefined && total > bytesMax) {
@@ -107,22 +146,22 @@ interface KnownPart {
   readonly etag: string | undefined;
 }
 
-async function knownPart(part: string): Promise<KnownPart> {
+async function knownPart({ part, isImmutable = false }: DownloadRequest): Promise<KnownPart> {
   const bytes = await stat(part).then(({ size }) => size, () => 0);
-  const etag = await readFile(validatorOf(part), 'utf8').catch(() => undefined);
-  return etag === undefined || bytes === 0 ? { bytes: 0, etag: undefined } : { bytes, etag };
+  const stored = await readFile(validatorOf(part), 'utf8').catch(() => '');
+  const etag = /^"[ -~]*"$/u.exec(stored)?.[0]; // A kill may have cut the file short.
+  const canContinue = bytes > 0 && (isImmutable || etag !== undefined);
+  return canContinue ? { bytes, etag } : { bytes: 0, etag: undefined };
 }
 
 function answerTo({ url, authorization }: DownloadRequest, { bytes, etag }: KnownPart, signal: AbortSignal): Promise<Response> {
   // With compression in transit, lengths and ranges would refer to the compressed bytes.
   const headers: Record<string, string> = { 'accept-encoding': 'identity' };
   if (authorization !== undefined) headers['authorization'] = authorization;
-  if (etag !== undefined) Object.assign(headers, { range: `bytes=${bytes}-`, 'if-range': etag });
+  if (bytes > 0) headers['range'] = `bytes=${bytes}-`;
+  if (etag !== undefined) headers['if-range'] = etag;
   return fetchOutside(url, { headers, signal, redirect: 'follow' });
 }
-
-/** Statuses after which it is worth asking again (RFC 9110 §15.5.9, §15.6; RFC 6585 §4). */
-const passing: ReadonlySet<number> = new Set([408, 425, 429, 500, 502, 503, 504]);
 
 /** Where in the file the answer begins. */
 async function beginningOf(response: Response, known: KnownPart, { url, part }: DownloadRequest): Promise<number> {
@@ -135,7 +174,7 @@ async function beginningOf(response: Response, known: KnownPart, { url, part }: 
     throw new AttemptFailed('the server cannot resume the download, so it starts again');
   }
   const words = `${status} ${said(response.statusText)}`.trim();
-  if (passing.has(status)) throw new AttemptFailed(`the server answered ${words}`);
+  if (isTransient(status)) throw new AttemptFailed(`the server answered ${words}`, response.headers);
   throw new DownloadRefused(`${url}: the server answered ${words}`);
 }
 

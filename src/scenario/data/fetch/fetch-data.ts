@@ -3,13 +3,14 @@
  *
  * A file that has the name already is left alone with any contents. Wrong bytes are deleted and reported.
  */
-import { mkdir, readFile, rename, rm } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { toHex } from '../../../kernel/bytes.ts';
 import { isPublished } from '../data-catalogue.ts';
 import type { KnownDataFile } from '../data-catalogue.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
-import { download, DownloadRefused } from './download.ts';
+import { downloadChecked } from './checked-download.ts';
+import { DownloadRefused } from './download.ts';
 import type { DownloadRequest } from './download.ts';
 
 export interface FetchOptions extends Pick<DownloadRequest, 'signal' | 'onProgress' | 'onRetry'> {
@@ -37,21 +38,17 @@ export async function fetchDataFile(file: KnownDataFile, options: FetchOptions):
     throw new DownloadRefused(`${path} already exists and is not the published file: move it away first`);
   }
   await makeFolder(dirname(path));
-  const part = `${path}.part`;
   const url = options.mirror === undefined ? file.url : `${options.mirror.replace(/\/+$/u, '')}/${file.name}`;
-  const { signal, onProgress, onRetry } = options;
-  await download({ url, part, bytesMax: file.bytes + slackBytes, ...(options.patience ?? usualPatience), signal, onProgress, onRetry });
-  const bytes = await readFile(part);
-  await rm(`${part}.etag`, { force: true });
-  if (isPublished(file, bytes)) {
-    await rename(part, path);
-    return 'fetched';
-  }
-  await rm(part);
-  const [published] = file.sha256;
-  throw new DownloadRefused(
-    `${url} is not the published file and was deleted: its SHA-256 is ${toHex(sha256Node(bytes))}, and ${published} was expected`,
-  );
+  const { signal, onProgress, onRetry, patience = usualPatience } = options;
+  const damageOf = async (part: string): Promise<string | undefined> => {
+    const bytes = await readFile(part);
+    if (isPublished(file, bytes)) return undefined;
+    const digests = `its SHA-256 is ${toHex(sha256Node(bytes))}, and ${file.sha256[0]} was expected`;
+    return `${url} is not the published file and was deleted: ${digests}`;
+  };
+  const bytesMax = file.bytes + slackBytes;
+  await downloadChecked({ url, path, bytesMax, damageOf, ...patience, signal, onProgress, onRetry });
+  return 'fetched';
 }
 
 function nothingThere(error: NodeJS.ErrnoException): undefined {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { download, DownloadInterrupted, DownloadRefused } from '../../../../src/scenario/data/fetch/download.ts';
 import type { DownloadRequest } from '../../../../src/scenario/data/fetch/download.ts';
+import { retryAfterMs } from '../../../../src/scenario/data/fetch/retry-after.ts';
 import { patienceMs } from '../../../support/patience.ts';
 import { freePort } from '../../../support/ports.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -49,6 +50,39 @@ describe('a download', () => {
     expect(arrived).toEqual(bytes);
     expect(server.asked).toEqual(['whole', 'bytes=20000-']);
     expect(retries).toHaveLength(1);
+  });
+
+  it('does not count the attempts that advance', async () => {
+    const more: Answer = (_request, response) => {
+      response.writeHead(206, { etag, 'content-range': 'bytes 20000-49999/50000' }).write(bytes.subarray(20_000, 30_000));
+    };
+    const { arrived } = await fetchFrom([beginning(20_000, bytes, { etag }), more, file(bytes, etag)], { attemptsMax: 2 });
+    expect(arrived).toEqual(bytes);
+  });
+
+  it('keeps a part that is already complete', async () => {
+    const { request: { part } } = await fetchFrom([file(bytes, etag)]);
+    const { error, arrived } = await fetchFrom([status(416, { 'content-range': 'bytes */50000' })], { part });
+    expect([error, arrived]).toEqual([undefined, bytes]);
+  });
+
+  it('waits as long as the server asks, unless that is too long', async () => {
+    const interruption = new AbortController();
+    const patient = { signal: interruption.signal, onRetry: () => void setTimeout(() => interruption.abort(), 50) };
+    const waiting = await fetchFrom([status(503, { 'retry-after': '600' })], patient);
+    expect([waiting.error, waiting.server.asked]).toEqual([expect.any(DownloadInterrupted), ['whole']]);
+    const { error } = await fetchFrom([status(429, { 'retry-after': '601' })]);
+    expect(words(error)).toContain('with a request to wait 601 s; try again after that');
+  });
+
+  it.each<[Record<string, string>, number]>([
+    [{ 'retry-after': '7' }, 7], [{ 'retry-after': '-1' }, 0], [{ 'retry-after': 'soon' }, 0], [{}, 0],
+    [{ 'retry-after': 'Sun, 06 Nov 1994 08:49:37 GMT' }, 37], [{ 'retry-after': 'Sunday, 06-Nov-94 08:49:37 GMT' }, 37],
+    [{ 'retry-after': 'Sun Nov  6 08:49:37 1994' }, 37], [{ 'retry-after': 'Sun, 06 Nov 1994 08:00:00 GMT' }, 0],
+    [{ 'retry-after': 'Mon, 07 Nov 1994 00:00:09 GMT', date: 'Mon, 07 Nov 1994 00:00:00 GMT' }, 9],
+    [{ ratelimit: '"resolvers";r=0;t=55' }, 55], [{ ratelimit: '"resolvers";r=10;t=55' }, 0],
+  ])('reads %j as a wait of %i s', (headers, seconds) => {
+    expect(retryAfterMs(new Headers(headers), Date.UTC(1994, 10, 6, 8, 49))).toBe(seconds * 1_000);
   });
 
   it('goes on in another process', async () => {

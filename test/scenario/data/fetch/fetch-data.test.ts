@@ -61,6 +61,15 @@ describe('fetching a data file', () => {
     expect(server.asked).toEqual(['bytes=10-']);
   });
 
+  it('lets several downloads share a folder and an earlier part', async () => {
+    const folder = temporaryFolder();
+    await fetchTo(folder, [beginning(10, bytes, { etag: '"1"' })]);
+    const ended = await Promise.all([1, 2, 3].map(() => fetchTo(folder, [file(bytes, '"1"')])));
+    for (const { result } of ended) expect(['fetched', 'there already']).toContain(result);
+    expect(new Uint8Array(readFileSync(join(folder, 'inner/data.bin')))).toEqual(bytes);
+    expect(readdirSync(join(folder, 'inner'))).toEqual(['data.bin']);
+  });
+
   it('leaves alone what is there', async () => {
     const folder = temporaryFolder();
     mkdirSync(join(folder, 'inner'));
