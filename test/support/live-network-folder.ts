@@ -21,7 +21,6 @@ name: small
 about: Live nodes train a small model.
 nodes: { bootstrap: 1, aggregator: ${aggregators}, worker: ${workers}, client: 1 }
 training: { model: bowl, dimensions: 8, rounds: ${rounds}, quorum: 100%, roundTimeout: 4s }
-network: { profile: lan }
 expect:
   - sometimes: the committee took a checkpoint
 `;
