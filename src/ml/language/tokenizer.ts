@@ -8,6 +8,8 @@ import { decodeJson, maybe, parseJsonObject } from './json-files.ts';
 import type { JsonObject } from './json-files.ts';
 import type { LocalTime } from './local-time.ts';
 import { refuse, refusingAs } from './refused.ts';
+import { textEncodingOf } from './text-encoder.ts';
+import type { SubwordModel, TextEncoding } from './text-encoder.ts';
 import { newTextStream } from './text-stream.ts';
 import type { TextStream } from './text-stream.ts';
 
@@ -43,7 +45,7 @@ export type Deadline = <Result>(work: () => Result) => Result;
 
 /** What is used of the library's class, whose declarations TypeScript does not find. */
 interface Inner {
-  encode(text: string, options: { add_special_tokens: boolean }): { ids: number[] };
+  readonly model: SubwordModel;
   decode(tokens: readonly number[], options: { clean_up_tokenization_spaces: boolean }): string;
   id_to_token(token: number): string | undefined;
   token_to_id(text: string): number | undefined;
@@ -68,13 +70,14 @@ export function tokenizerOf(files: TokenizerFiles, vocabulary: number, within: D
   const template = files.chatTemplate
     ?? (typeof templates === 'string' ? templates : templates?.find(({ name }) => name === 'default')?.template);
   const definition = parseJsonObject('tokenizer.json', files.tokenizer);
-  const inner = refusingAs('tokenizer.json cannot be used', () => within(() => innerOf(definition, specialTokens)));
+  const { inner, idsOf } =
+    refusingAs('tokenizer.json cannot be used', () => within(() => partsOf(definition, specialTokens)));
   const added = inner.get_added_tokens_decoder();
   const hasText = (token: number): boolean => inner.id_to_token(token) !== undefined && added.get(token)?.special !== true;
 
   const encode = (text: string, addsSpecialTokens: boolean): number[] => {
     if (text.length > textCharactersMax) refuse(`the text has more than ${grouped(textCharactersMax)} characters`);
-    const { ids } = refusingAs('the tokenizer fails', () => within(() => inner.encode(text, { add_special_tokens: addsSpecialTokens })));
+    const ids = refusingAs('the tokenizer fails', () => within(() => idsOf(text, addsSpecialTokens)));
     if (ids.every((token) => Number.isInteger(token) && token >= 0 && token < vocabulary)) return ids;
     return refuse(`tokenizer.json gives a token that is not among the model's ${grouped(vocabulary)}: is it from another model?`);
   };
@@ -96,12 +99,22 @@ export function tokenizerOf(files: TokenizerFiles, vocabulary: number, within: D
   };
 }
 
-function innerOf(definition: JsonObject, specialTokens: JsonObject): Inner {
+/** The library's Metaspace decoder always drops a leading space, also where the pre-tokenizer has added none. */
+function mendedDecoder(_key: string, step: JsonObject | null): unknown {
+  const addsNoSpace = step?.['prepend_scheme'] === 'never' || step?.['add_prefix_space'] === false;
+  if (step?.['type'] !== 'Metaspace' || !addsNoSpace) return step;
+  return { type: 'Replace', pattern: { String: step['replacement'] }, content: ' ' };
+}
+
+function partsOf(definition: JsonObject, specialTokens: JsonObject): { inner: Inner; idsOf: TextEncoding } {
+  const decoder = JSON.stringify(definition['decoder'] ?? null, mendedDecoder);
   // Decoding runs for every token, without a deadline. The decoders of real models replace fixed texts only.
-  if (JSON.stringify(definition['decoder'] ?? null).includes('"Regex":')) throw new Error('its decoder has a regular expression');
-  const inner: Inner = new LibraryTokenizer(definition, specialTokens);
+  if (decoder.includes('"Regex":')) throw new Error('its decoder has a regular expression');
+  const steps = { normalizer: null, pre_tokenizer: null, post_processor: null, decoder: JSON.parse(decoder) };
+  const inner: Inner = new LibraryTokenizer({ ...definition, ...steps }, specialTokens);
+  const idsOf = textEncodingOf(definition, inner.model);
   // The library drops what a vocabulary lacks, such as the mark for a space after an editor has re-encoded the file.
-  const text = inner.decode(inner.encode('a b', { add_special_tokens: false }).ids, { clean_up_tokenization_spaces: false });
+  const text = inner.decode(idsOf('a b', false), { clean_up_tokenization_spaces: false });
   if (text.trim() !== 'a b') throw new Error('it does not give back the text "a b" that it encoded, so it is probably damaged');
-  return inner;
+  return { inner, idsOf };
 }

@@ -1,0 +1,142 @@
+/**
+ * From a text to its tokens: added tokens, normalizer, pre-tokenizer, model and post-processor.
+ *
+ * Only the model is that of @huggingface/tokenizers. Its other steps ignore options and characters that the Python
+ * package, with which models are trained, does not.
+ */
+import * as Schema from 'effect/Schema';
+import { decodeJson, maybe } from './json-files.ts';
+import type { JsonObject } from './json-files.ts';
+import { normalizerOf } from './normalizers.ts';
+import { preTokenizerOf } from './pre-tokenizers.ts';
+import type { Piece } from './pre-tokenizers.ts';
+import {
+  Flag, refuseUnsupported, regExpOf, stepOf, stepWith, utf8Of, withoutLeadingSpace, withoutTrailingSpace,
+  wordCharacters,
+} from './tokenizer-steps.ts';
+import type { StepBuilder } from './tokenizer-steps.ts';
+
+/** The library's BPE, Unigram, WordPiece or WordLevel model, which divides pieces into the texts of tokens. */
+export interface SubwordModel {
+  (pieces: readonly string[]): string[];
+  readonly tokens_to_ids: ReadonlyMap<string, number>;
+  readonly unk_token_id: number | undefined;
+}
+
+const AddedToken = Schema.Struct({
+  id: Schema.Int, content: Schema.String, single_word: Flag, lstrip: Flag, rstrip: Flag, normalized: Flag, special: Flag,
+});
+type AddedToken = typeof AddedToken.Type;
+
+const ModelOptions = Schema.Struct({
+  type: maybe(Schema.String), unk_token: maybe(Schema.String), byte_fallback: Flag, dropout: maybe(Schema.Finite),
+  continuing_subword_prefix: maybe(Schema.String), merges: maybe(Schema.Unknown),
+});
+const Definition = Schema.Struct({ added_tokens: Schema.Array(AddedToken), model: ModelOptions });
+
+type PieceEncoder = (piece: Piece) => number[];
+export type TextEncoding = (text: string, addsSpecialTokens: boolean) => number[];
+
+/** Throws `LanguageModelRefused` for a step or option that is not implemented. */
+export function textEncodingOf(definition: JsonObject, model: SubwordModel): TextEncoding {
+  const { added_tokens: added, model: options } = decodeJson('tokenizer.json', Definition, definition);
+  const normalize = normalizerOf(definition['normalizer']);
+  const preTokenize = preTokenizerOf(definition['pre_tokenizer']);
+  const postProcess = postProcessorOf(definition['post_processor']);
+  const encodePiece = subwordEncoder(options, model);
+  const isNormalized = (token: AddedToken): boolean => token.normalized ?? token.special !== true;
+  const encodeNormalized = aroundAddedTokens(
+    added.filter(isNormalized).map((token) => ({ ...token, content: normalize(token.content) })),
+    (piece) => preTokenize(piece).flatMap(encodePiece),
+  );
+  const encode = aroundAddedTokens(added.filter((token) => !isNormalized(token)), ({ text, isFirst }) => {
+    const [first] = text;
+    const losesStart = normalize(`${first}a`) === normalize('a');
+    return encodeNormalized({ text: normalize(text), isFirst: isFirst && !losesStart });
+  });
+  return (text, addsSpecialTokens) => {
+    const tokens = encode({ text, isFirst: true });
+    return addsSpecialTokens ? postProcess(tokens) : tokens;
+  };
+}
+
+const endsWithWord = new RegExp(`[${wordCharacters}]$`, 'u');
+const beginsWithWord = new RegExp(`^[${wordCharacters}]`, 'u');
+
+/** Finds added tokens, the longest at each place, and leaves the text between them to `encodeRest`. */
+function aroundAddedTokens(added: readonly AddedToken[], encodeRest: PieceEncoder): PieceEncoder {
+  const byText = new Map(added.filter(({ content }) => content !== '').map((token) => [token.content, token]));
+  const choices = [...byText.keys()].sort((a, b) => b.length - a.length).map((text) => regExpOf({ String: text }).source);
+  const pattern = new RegExp(choices.join('|') || '(?!)', 'gu');
+  return ({ text, isFirst }) => {
+    const parts: number[][] = [];
+    let done = 0;
+    const addRest = (rest: string): void => {
+      if (rest !== '') parts.push(encodeRest({ text: rest, isFirst: isFirst && done === 0 }));
+    };
+    for (const { 0: match, index } of text.matchAll(pattern)) {
+      const token = byText.get(match)!;
+      const after = text.slice(index + match.length);
+      const touchesWord = endsWithWord.test(text.slice(Math.max(0, index - 2), index)) || beginsWithWord.test(after);
+      if (token.single_word && touchesWord) continue;
+      const before = text.slice(done, index);
+      addRest(token.lstrip ? withoutTrailingSpace(before) : before);
+      parts.push([token.id]);
+      done = text.length - (token.rstrip ? withoutLeadingSpace(after) : after).length;
+    }
+    addRest(text.slice(done));
+    return parts.flat();
+  };
+}
+
+function subwordEncoder(options: typeof ModelOptions.Type, model: SubwordModel): PieceEncoder {
+  const { type, unk_token: unknownText } = options;
+  if (type && !['BPE', 'Unigram', 'WordPiece', 'WordLevel'].includes(type)) refuseUnsupported(`the model "${type}"`);
+  if (options.dropout) refuseUnsupported('the option "dropout" of BPE');
+  if (options.merges && options.continuing_subword_prefix) {
+    refuseUnsupported('the option "continuing_subword_prefix" of BPE');
+  }
+  const ids = model.tokens_to_ids;
+  const unknown = (unknownText ? ids.get(unknownText) : model.unk_token_id) ?? Number.NaN;
+  const idOfByte = (byte: number): number | undefined => ids.get(`<0x${byte.toString(16).toUpperCase().padStart(2, '0')}>`);
+  const fallBack = (text: string): number[] => {
+    const bytes = Array.from(utf8Of(text), idOfByte);
+    return options.byte_fallback && bytes.every((id) => id !== undefined) ? bytes : [unknown];
+  };
+  return ({ text }) => model([text]).flatMap((token) => ids.get(token) ?? fallBack(token));
+}
+
+type PostProcessor = (tokens: number[]) => number[];
+
+const unchanged: PostProcessor = (tokens) => tokens;
+const offsetOptions = { add_prefix_space: Flag, trim_offsets: Flag, use_regex: Flag };
+const TextAndId = Schema.Tuple([Schema.String, Schema.Int]);
+const enclosing = stepWith(
+  Schema.Struct({ cls: TextAndId, sep: TextAndId, ...offsetOptions }),
+  ({ cls, sep }): PostProcessor => (tokens) => [cls[1], ...tokens, sep[1]],
+);
+const Template = Schema.Struct({
+  single: Schema.Array(Schema.Struct({ SpecialToken: maybe(Schema.Struct({ id: Schema.String })) })),
+  pair: maybe(Schema.Unknown),
+  special_tokens: Schema.Record(Schema.String, Schema.Struct({ ids: Schema.Array(Schema.Int) })),
+});
+
+const postProcessors: Readonly<Record<string, StepBuilder<PostProcessor>>> = {
+  ByteLevel: stepWith(Schema.Struct(offsetOptions), () => unchanged),
+  BertProcessing: enclosing,
+  RobertaProcessing: enclosing,
+  TemplateProcessing: stepWith(Template, ({ single, special_tokens: special }) => {
+    const idsOf = (name: string): readonly number[] =>
+      special[name]?.ids ?? refuseUnsupported(`a template with the undefined token "${name}"`);
+    const parts = single.map(({ SpecialToken: token }) => token && idsOf(token.id));
+    return (tokens) => parts.flatMap((ids) => ids ?? tokens);
+  }),
+  Sequence: stepWith(Schema.Struct({ processors: Schema.Array(Schema.Unknown) }), ({ processors }) => {
+    const steps = processors.map(postProcessorOf);
+    return (tokens) => steps.reduce((before, step) => step(before), tokens);
+  }),
+};
+
+function postProcessorOf(entry: unknown): PostProcessor {
+  return entry === null ? unchanged : stepOf('post-processor', postProcessors, entry);
+}
