@@ -38,6 +38,7 @@ const targetsOf: readonly (readonly [flag: keyof DeployFlags, targets: readonly 
   ['host', ['systemd']],
   ['port', ['systemd']],
   ['image', ['kubernetes-job', 'compose', 'kubernetes']],
+  ['include', ['kubernetes-job', 'compose', 'kubernetes']],
 ];
 
 const subjectOf: Readonly<Record<Target, string>> = {
@@ -71,6 +72,11 @@ export function addDeploy(program: Command, surroundings: Surroundings, end: (ex
         .default([], 'none'),
     )
     .option('--image <name>', 'the container image (default: orrery-hunt:latest, or orrery-node:latest for a live network)')
+    .addOption(
+      new Option('--include <path>', 'a further file or folder of the project for the image; may be repeated')
+        .argParser(collect)
+        .default([], 'none'),
+    )
     .option('--memory <quantity>', 'memory of one pod or node (default: 4Gi, or 1Gi in a live network)');
   addFlagsOfHunts(verb);
   verb

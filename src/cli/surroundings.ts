@@ -171,6 +171,7 @@ export interface DeployFlags {
   readonly processors: number;
   readonly controlPort: number;
   readonly storage: string;
+  readonly include?: readonly string[];
   readonly host: readonly string[];
   readonly port: number;
 }

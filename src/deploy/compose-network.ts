@@ -11,8 +11,10 @@ import type { NodeId } from '../kernel/ids.ts';
 import { keyFileOf, tokenFile } from '../service/key-files.ts';
 import { nodeEnvironment } from '../service/node-environment.ts';
 import { nodeIdsOf } from '../service/roster.ts';
-import { dataFolder } from './image.ts';
-import { configurationFolder, controlPort, nodesOf, nodesWith, sharedFiles, stopSeconds } from './network-plan.ts';
+import { cacheFolder, dataFolder } from './image.ts';
+import {
+  configurationFolder, controlPort, mayDownload, mountedFiles, nodesOf, nodesWith, stopSeconds,
+} from './network-plan.ts';
 import type { NetworkPlan } from './network-plan.ts';
 import { portableText } from './portable-yaml.ts';
 
@@ -21,7 +23,19 @@ export interface ComposePlan extends NetworkPlan {
   readonly user: string;
   /** The port on this machine of the first client's control server; further clients get the next ones. */
   readonly firstControlPort: number;
+  /** Data files and models of this machine, each with the nodes that read it. */
+  readonly mounts?: readonly { readonly source: string; readonly target: string; readonly nodes: readonly NodeId[] }[];
 }
+
+const cacheVolume = 'models';
+
+/** Compose takes a variable without a value from its own environment, so no secret is in the file. */
+const hubVariables = {
+  HF_TOKEN: null, HF_ENDPOINT: null, HF_HUB_OFFLINE: null, HTTPS_PROXY: null, HTTP_PROXY: null, NO_PROXY: null,
+};
+
+/** Compose would read `$NAME` as a variable. */
+const literal = (text: string): string => text.replaceAll('$', () => '$$');
 
 /** The nodes that users ask, with their ports on this machine. */
 export function publishedPorts(plan: ComposePlan): ReadonlyMap<NodeId, number> {
@@ -36,14 +50,15 @@ export function composeText(plan: ComposePlan): string {
   const bootstraps = nodesWith('entrance', plan);
   const isLaterThanBootstraps = bootstraps.length > 0 && bootstraps.length < ids.length;
   const afterBootstraps = Object.fromEntries(bootstraps.map((id) => [id, { condition: 'service_healthy' }]));
+  const volumes = ids.some((id) => mayDownload(plan, id)) ? [...ids, cacheVolume] : ids;
   const document = new Document(
     {
       name: plan.name,
       'x-node': common(plan),
       ...(isLaterThanBootstraps ? { 'x-after-bootstraps': afterBootstraps } : {}),
-      services: Object.fromEntries(ids.map((id) => [id, service(id, ports.get(id))])),
-      volumes: Object.fromEntries(ids.map((id) => [id, {}])),
-      configs: Object.fromEntries(sharedFiles.map((file) => [file, { file: `./${file}` }])),
+      services: Object.fromEntries(ids.map((id) => [id, service(plan, id, ports.get(id))])),
+      volumes: Object.fromEntries(volumes.map((name) => [name, {}])),
+      configs: Object.fromEntries(mountedFiles(plan).map((file) => [file, { file: `./${file}` }])),
       secrets: {
         ...Object.fromEntries(ids.map((id) => [id, { file: `./keys/${keyFileOf(id)}` }])),
         ...(ports.size > 0 ? { [tokenFile]: { file: `./keys/${tokenFile}` } } : {}),
@@ -64,7 +79,8 @@ export function composeText(plan: ComposePlan): string {
 /** Checks the node from within its container. */
 const healthWords = `fetch('http://127.0.0.1:${controlPort}/healthz').then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))`;
 
-function common({ image, memoryMib, user }: ComposePlan) {
+function common(plan: ComposePlan) {
+  const { image, memoryMib, user } = plan;
   return {
     image,
     command: ['node', '--config', `${configurationFolder}/node.yaml`],
@@ -84,16 +100,24 @@ function common({ image, memoryMib, user }: ComposePlan) {
       // No `start_interval`: engines before Docker 25 refuse it, and later ones check every 5 s in this period by themselves.
       start_period: '2m',
     },
-    configs: sharedFiles.map((file) => ({ source: file, target: `${configurationFolder}/${file}` })),
+    configs: mountedFiles(plan).map((file) => ({ source: file, target: `${configurationFolder}/${file}` })),
     // A node may write a large log; the oldest lines are removed.
     logging: { driver: 'json-file', options: { 'max-size': '10m', 'max-file': '3' } },
   };
 }
 
 /** The settings of one node; the token and a port only where it can be reached from outside. */
-function service(id: NodeId, port: number | undefined) {
+function service(plan: ComposePlan, id: NodeId, port: number | undefined) {
   const key = { source: id, target: `${dataFolder}/identity.pem` };
-  const own = { environment: { ...nodeEnvironment, ORRERY_NODE_ID: id }, volumes: [`${id}:${dataFolder}`], secrets: [key] };
+  const downloads = mayDownload(plan, id);
+  const ofHub = downloads ? { XDG_CACHE_HOME: cacheFolder, ...hubVariables } : {};
+  const data = (plan.mounts ?? []).filter(({ nodes }) => nodes.includes(id))
+    .map(({ source, target }) => ({ type: 'bind', source: literal(source), target: literal(target), read_only: true }));
+  const own = {
+    environment: { ...nodeEnvironment, ORRERY_NODE_ID: id, ORRERY_VAULT_PASSPHRASE: null, ...ofHub },
+    volumes: [`${id}:${dataFolder}`, ...(downloads ? [`${cacheVolume}:${cacheFolder}`] : []), ...data],
+    secrets: [key],
+  };
   if (port === undefined) return own;
   const token = `/run/secrets/${tokenFile}`;
   return {

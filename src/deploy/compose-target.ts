@@ -46,7 +46,7 @@ function readme(plan: ComposePlan): string {
     'Delete them too:',
     '  docker compose down --volumes',
     '',
-    'Rolling upgrade: build the new image under the same name, and replace one node after the other, each when',
+    'Rolling upgrade: deploy again, build the image under the same name, and replace one node after the other, each when',
     'the one before is healthy. After a change of node.yaml, scenario.yaml or roster.json add --force-recreate:',
     '  for node in $(docker compose config --services); do docker compose up --detach --no-deps --wait $node || break; done',
     '',

@@ -108,6 +108,9 @@ function failurePolicy(action: 'FailIndex' | 'FailJob'): Value {
   };
 }
 
+/** The variables of an optional Secret, such as HF_TOKEN and HF_ENDPOINT. */
+export const hubSettings = (name: string): Value => ({ secretRef: { name: `${name}-hub`, optional: true } });
+
 /** The index of a pod, as documented for Indexed Jobs. */
 const sliceIndex: Value = {
   name: 'SLICE_INDEX',
@@ -129,7 +132,7 @@ function job(hunt: KubernetesHunt, part: string, spec: Readonly<Record<string, V
   };
 }
 
-function pod({ image, memory }: KubernetesHunt, words: readonly string[], environment: readonly Value[], processors: number): Value {
+function pod({ name, image, memory }: KubernetesHunt, words: readonly string[], environment: readonly Value[], processors: number): Value {
   return {
     restartPolicy: 'Never', // Required by a failure policy.
     automountServiceAccountToken: false,
@@ -144,6 +147,7 @@ function pod({ image, memory }: KubernetesHunt, words: readonly string[], enviro
         image,
         args: [...words],
         env: [...environment, { name: 'TMPDIR', value: scratch }, { name: 'XDG_CACHE_HOME', value: scratch }],
+        envFrom: [hubSettings(name)],
         resources: {
           requests: { cpu: String(processors), memory },
           limits: { memory, 'ephemeral-storage': '2Gi' },

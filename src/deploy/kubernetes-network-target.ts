@@ -21,7 +21,7 @@ import {
 } from './kubernetes-network.ts';
 import type { KubernetesPlan } from './kubernetes-network.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
-import { controlPort, countWords, dataParagraph, filesOfContainers, keyWords, sharedFiles } from './network-plan.ts';
+import { controlPort, countWords, dataParagraph, filesOfContainers, keyWords, mountedFiles, sharedFiles } from './network-plan.ts';
 import { portableYaml } from './portable-yaml.ts';
 
 /** All files of the target. */
@@ -56,7 +56,8 @@ export function tooLargeForCluster(files: DeploymentFiles): string | undefined {
   return `the roster and the scenario have ${bytes} bytes, and a ConfigMap takes ${configMapBytesMax}: deploy fewer nodes`;
 }
 
-function kustomization({ name, nodes }: KubernetesPlan, resources: readonly string[]): Readonly<Record<string, Value>> {
+function kustomization(plan: KubernetesPlan, resources: readonly string[]): Readonly<Record<string, Value>> {
+  const { name, nodes } = plan;
   // The name of a Secret stays the same, so that adding nodes does not restart the running ones.
   const options = { disableNameSuffixHash: true };
   const keys = Object.entries(nodes).filter(([, indices]) => indices.length > 0).map(([role, indices]) => {
@@ -67,7 +68,7 @@ function kustomization({ name, nodes }: KubernetesPlan, resources: readonly stri
     apiVersion: 'kustomize.config.k8s.io/v1beta1',
     kind: 'Kustomization',
     resources: [...resources],
-    configMapGenerator: [{ name: sharedName(name), files: [...sharedFiles] }],
+    configMapGenerator: [{ name: sharedName(name), files: [...mountedFiles(plan)] }],
     secretGenerator: [{ name: controlName(name), files: [`keys/${tokenFile}`], options }, ...keys],
   };
 }
@@ -105,6 +106,7 @@ function readme(plan: KubernetesPlan): string {
     `  kubectl get pods ${selector} --watch`,
     '',
     'A network policy blocks all other traffic to the nodes: a monitor that reads /metrics has to be added to network-policy.yaml.',
+    `Two Secrets are optional: ${name}-hub with HF_TOKEN or HF_ENDPOINT, and ${name}-vault with ORRERY_VAULT_PASSPHRASE.`,
     ...keyWords(folder),
   ];
   return `${lines.join('\n')}\n`;

@@ -10,9 +10,12 @@ import type { Value } from '../kernel/codec.ts';
 import { parseNodeId } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { nodeEnvironment } from '../service/node-environment.ts';
-import { dataFolder } from './image.ts';
+import { cacheFolder, dataFolder } from './image.ts';
+import { hubSettings } from './kubernetes-job.ts';
 import type { KubernetesFile } from './kubernetes-job.ts';
-import { configurationFolder, controlPort, nodePort, sharedFiles, stopSeconds } from './network-plan.ts';
+import {
+  configurationFolder, controlPort, mayDownload, nodePort, nodesOf, sharedFiles, stopSeconds,
+} from './network-plan.ts';
 import type { NetworkPlan } from './network-plan.ts';
 
 export interface KubernetesPlan extends NetworkPlan {
@@ -52,7 +55,7 @@ export function kubernetesNetwork(plan: KubernetesPlan): readonly KubernetesFile
   ]);
   const committee = plan.duties.map((duty) => duty.committee).filter((role) => roles.includes(role))
     .map((role, index) => ({ file: `${index === 0 ? '' : `${role}-`}disruption-budget.yaml`, object: disruptionBudget(plan, role) }));
-  return [{ file: 'network-policy.yaml', object: networkPolicy(plan) }, ...files, ...committee];
+  return [{ file: 'network-policy.yaml', object: networkPolicy(plan) }, ...hubPolicies(plan), ...files, ...committee];
 }
 
 /** Labels of every object, which selectors use. */
@@ -110,6 +113,9 @@ function statefulSet(plan: KubernetesPlan, role: string): Fields {
 const replacedAtOnce = (role: string, { duties }: KubernetesPlan): Value =>
   (duties.some(({ committee, entrance }) => role === committee || role === entrance) ? 1 : '10%');
 
+const downloads = (plan: KubernetesPlan, role: string): boolean =>
+  nodesOf([role], plan.nodes).some((node) => mayDownload(plan, node));
+
 function pod(plan: KubernetesPlan, role: string): Fields {
   const { name } = plan;
   return {
@@ -119,6 +125,8 @@ function pod(plan: KubernetesPlan, role: string): Fields {
     terminationGracePeriodSeconds: stopSeconds,
     securityContext: {
       runAsNonRoot: true, runAsUser: 1_000, runAsGroup: 1_000, fsGroup: 1_000, seccompProfile: { type: 'RuntimeDefault' },
+      // By default each mount opens all files to the group, and a node refuses such a vault.
+      fsGroupChangePolicy: 'OnRootMismatch',
     },
     initContainers: [ownKey(plan)],
     containers: [nodeContainer(plan, role)],
@@ -127,6 +135,7 @@ function pod(plan: KubernetesPlan, role: string): Fields {
       { name: 'control', secret: { secretName: controlName(name), defaultMode: ownerAndGroup } },
       { name: 'network', configMap: { name: sharedName(name) } },
       { name: 'scratch', emptyDir: { sizeLimit: '1Gi' } },
+      ...(downloads(plan, role) ? [{ name: 'cache', emptyDir: {} }] : []),
     ],
   };
 }
@@ -136,12 +145,17 @@ const ownerAndGroup = 0o440;
 
 const restricted: Value = { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } };
 
-/** Copies the node's key to its place in the node's folder, readable only for the node. */
+/**
+ * Copies the node's key into its folder, and makes the files there private again: some storage drivers apply fsGroup
+ * at every mount.
+ */
 function ownKey({ image }: KubernetesPlan): Fields {
+  const copy = `install -m 0600 ${keyMount} ${dataFolder}/identity.pem`;
+  const close = `find ${dataFolder} -maxdepth 1 -type f -user "\`id -u\`" -exec chmod go= {} +`;
   return {
     name: 'own-key',
     image,
-    command: ['install', '-m', '0600', keyMount, `${dataFolder}/identity.pem`],
+    command: ['sh', '-c', `${copy} && ${close}`],
     env: [{ name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }],
     resources: { requests: { cpu: '10m', memory: '16Mi' }, limits: { memory: '64Mi' } },
     securityContext: restricted,
@@ -152,25 +166,31 @@ function ownKey({ image }: KubernetesPlan): Fields {
   };
 }
 
-function nodeContainer({ image, memoryMib }: KubernetesPlan, role: string): Fields {
+function nodeContainer(plan: KubernetesPlan, role: string): Fields {
+  const { name, image, memoryMib } = plan;
+  const hasCache = downloads(plan, role);
+  const variables = { ...nodeEnvironment, TMPDIR: '/scratch', ...(hasCache ? { XDG_CACHE_HOME: cacheFolder } : {}) };
   const memory = `${memoryMib}Mi`;
   const asked = (path: string): Value => ({ httpGet: { path, port: 'control' }, timeoutSeconds: 5 });
   return {
     name: 'node',
     image,
     args: ['node', '--config', `${configurationFolder}/node.yaml`, '--role', role, '--index', 'hostname'],
-    env: Object.entries({ ...nodeEnvironment, TMPDIR: '/scratch' }).map(([variable, value]) => ({ name: variable, value })),
+    env: Object.entries(variables).map(([variable, value]) => ({ name: variable, value })),
+    envFrom: [{ secretRef: { name: `${name}-vault`, optional: true } }, ...(hasCache ? [hubSettings(name)] : [])],
     ports: [{ name: 'node', containerPort: nodePort }, { name: 'control', containerPort: controlPort }],
-    startupProbe: { ...(asked('/healthz') as Fields), periodSeconds: 2, failureThreshold: 90 },
+    // A node answers only when it has its model, whose size is not known here.
+    startupProbe: { ...(asked('/healthz') as Fields), periodSeconds: 2, failureThreshold: hasCache ? 1_800 : 90 },
     livenessProbe: { ...(asked('/healthz') as Fields), periodSeconds: 20, failureThreshold: 6 },
     readinessProbe: { ...(asked('/readyz') as Fields), periodSeconds: 5 },
-    resources: { requests: { cpu: '250m', memory }, limits: { memory, 'ephemeral-storage': '2Gi' } },
+    resources: { requests: { cpu: '250m', memory }, limits: { memory, ...(hasCache ? {} : { 'ephemeral-storage': '2Gi' }) } },
     securityContext: restricted,
     volumeMounts: [
       { name: 'network', mountPath: configurationFolder, readOnly: true },
       { name: 'control', mountPath: controlFolder, readOnly: true },
       { name: 'data', mountPath: dataFolder },
       { name: 'scratch', mountPath: '/scratch' },
+      ...(hasCache ? [{ name: 'cache', mountPath: cacheFolder }] : []),
     ],
   };
 }
@@ -191,6 +211,20 @@ function networkPolicy({ name }: KubernetesPlan): Fields {
       egress: [{ to: others, ports }, { ports: names }],
     },
   };
+}
+
+/** Lets the roles that download a model use HTTPS. A policy cannot name the hub's hosts. */
+function hubPolicies({ name, fetchingNodes = [] }: KubernetesPlan): KubernetesFile[] {
+  const roles = [...new Set(fetchingNodes.map((node) => parseNodeId(node)!.role))];
+  if (roles.length === 0) return [];
+  const ofRoles = { key: 'app.kubernetes.io/component', operator: 'In', values: roles };
+  const spec = {
+    podSelector: { matchLabels: labelsOf(name), matchExpressions: [ofRoles] },
+    policyTypes: ['Egress'],
+    egress: [{ ports: [{ protocol: 'TCP', port: 443 }] }],
+  };
+  const metadata = { name: `${name}-hub`, labels: labelsOf(name) };
+  return [{ file: 'hub.policy.yaml', object: { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec } }];
 }
 
 /**

@@ -30,7 +30,7 @@ export function objectName(text: string, lettersMax = nameLettersMax): string {
 
 /** All files of the target. */
 export function kubernetesFiles(target: KubernetesTarget): DeploymentFiles {
-  const { dockerfile, ignored } = imageFiles(target.isCheckout);
+  const { dockerfile, ignored } = imageFiles(target.isCheckout, target.contents);
   const heading = '# Written by orrery deploy; README.txt beside it says what to do with it.\n';
   const jobs = kubernetesJobs(target);
   return new Map([
@@ -61,7 +61,7 @@ function readme(target: KubernetesTarget, files: readonly string[]): string {
 function queueWords(name: string, secret: NonNullable<KubernetesHunt['queueSecret']>, apply: readonly string[]): string[] {
   return [
     "The queue's address comes from a Secret. Write it (postgres://USER:PASSWORD@HOST:5432/DATABASE) into a",
-    "file outside of this folder, all of which goes into the image, and run:",
+    'file outside of the project, and run:',
     `  kubectl create secret generic ${secret.name} --from-file=${secret.key}=FILE`,
     '',
     'Start it; workers end by themselves when the queue has had nothing for them for five minutes:',

@@ -10,6 +10,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import { addressAt, addressOfPeer } from '../node/node-address.ts';
 import type { NodePlace } from '../node/node-address.ts';
 import { yamlText } from '../scenario/yaml-text.ts';
+import { summaryFile } from '../service/data-summary.ts';
 import type { WrittenNodeWords } from '../service/node-words.ts';
 import { nodeIdsOf, rosterText } from '../service/roster.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -35,6 +36,12 @@ export interface NetworkPlan extends ImageUse {
   readonly isCheckout: boolean;
   /** Lines that say which data files the user must bring where. */
   readonly dataWords?: readonly string[];
+  /** Whether containers get the summary of the data beside the scenario. */
+  readonly mountsSummary?: boolean;
+  /** The nodes that download a model from the hub. */
+  readonly fetchingNodes?: readonly NodeId[];
+  /** Whether the scenario has a trainer, which may download models too. */
+  readonly hasProgram?: boolean;
 }
 
 /** A node in a container has its own network namespace, so all of them use the same ports. */
@@ -44,6 +51,13 @@ export const controlPort = 7070;
 /** The folder in a container for the files that all nodes share. */
 export const configurationFolder = '/etc/orrery';
 export const sharedFiles = ['node.yaml', 'scenario.yaml', 'roster.json'] as const;
+
+export const mountedFiles = ({ mountsSummary = false }: NetworkPlan): readonly string[] =>
+  (mountsSummary ? [...sharedFiles, summaryFile] : sharedFiles);
+
+/** Whether a node's container gets a writable cache, and the settings of the hub. */
+export const mayDownload = ({ fetchingNodes = [], hasProgram = false }: NetworkPlan, node: NodeId): boolean =>
+  hasProgram || fetchingNodes.includes(node);
 
 /** The grace period for a node's shutdown, in seconds. */
 export const stopSeconds = 30;
@@ -85,7 +99,7 @@ export function filesOfContainers(plan: NetworkPlan, hostOf: (node: NodeId) => s
     ...settings,
   };
   const heading = '# Settings shared by all nodes. The command line or environment of a process selects its node.\n';
-  const { dockerfile, ignored } = imageFiles(plan.isCheckout);
+  const { dockerfile, ignored } = imageFiles(plan.isCheckout, plan.contents);
   return new Map([
     ['Dockerfile', dockerfile],
     // The name under which BuildKit looks for the list of excluded files.

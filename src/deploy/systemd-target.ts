@@ -5,6 +5,8 @@
  * node has two ports of its own: one for its peers, and the next one for its control server. Nodes run as
  * services of a user, in the same folder on every machine; nothing needs root. The caller adds the keys.
  */
+import { hash } from 'node:crypto';
+import { basename } from 'node:path';
 import type { NodeId } from '../kernel/ids.ts';
 import { shellWord } from '../kernel/plain-words.ts';
 import type { NodePlace } from '../node/node-address.ts';
@@ -14,6 +16,7 @@ import { tokenFile } from '../service/key-files.ts';
 import { nodeEnvironment } from '../service/node-environment.ts';
 import type { NodeWords } from '../service/node-words.ts';
 import { nodeIdsOf } from '../service/roster.ts';
+import { objectName } from './kubernetes-target.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
 import { commonWords, countWords, dataParagraph, keyWords, nodePort, nodesOf, rosterOf, stopSeconds } from './network-plan.ts';
 import type { NetworkPlan } from './network-plan.ts';
@@ -56,7 +59,7 @@ export function systemdFiles(plan: SystemdPlan): DeploymentFiles {
     ...used.flatMap((host): [string, string][] => [
       [`${host}/scenario.yaml`, plan.scenarioText],
       [`${host}/roster.json`, roster],
-      [`${host}/orrery-node@.service`, unit(plan, host)],
+      [`${host}/${unitName(plan)}@.service`, unit(plan, host)],
     ]),
     ...[...places].map(([id, place]): [string, string] => {
       const token = operated.has(id) ? { tokenFile: `../${tokenFile}` } : {};
@@ -91,7 +94,12 @@ const programWords = (path: string): string => `${/['"\\$]/u.test(path) ? `/bin/
 /** This setting takes no quotes; a slash keeps a last space, and keeps a last backslash from continuing the line. */
 const folderWords = (path: string): string => withoutSpecifiers(path).replace(/[ \\]$/u, '$&/');
 
-/** A template: `orrery-node@worker-03` runs the node with that name. */
+/** All units of a user share one folder, so the name follows from the deployment's path: `orrery-net-3f9a1c`. */
+export function unitName({ wholeFolder }: Pick<SystemdPlan, 'wholeFolder'>): string {
+  return `${objectName(`orrery-${basename(wholeFolder)}`)}-${hash('sha256', wholeFolder, 'hex').slice(0, 6)}`;
+}
+
+/** A template: `UNIT@worker-03` runs the node with that name. */
 function unit({ projectFolder, wholeFolder, entry, node, memoryMib }: SystemdPlan, host: string): string {
   return `[Unit]
 Description=Orrery node %i
@@ -99,6 +107,7 @@ Description=Orrery node %i
 [Service]
 WorkingDirectory=${folderWords(projectFolder)}
 Environment=${Object.entries(nodeEnvironment).map(([name, value]) => `${name}=${value}`).join(' ')}
+EnvironmentFile=-%E/orrery/${unitName({ wholeFolder })}.env
 ExecStart=${programWords(node)} ${entry} node --config "${inQuotes(wholeFolder)}/${host}/%i/node.yaml"
 Restart=on-failure
 RestartSec=2
@@ -115,6 +124,7 @@ function readme(plan: SystemdPlan, hosts: readonly string[], places: ReadonlyMap
   const { scenario, nodes, folder, projectFolder, entry, node } = plan;
   const wholeFolder = shellWord(plan.wholeFolder);
   const [[first, place]] = [...places] as [[NodeId, NodePlace]];
+  const service = unitName(plan);
   const others = hosts.filter((host) => !host.startsWith('127.'));
   const travel = [
     '',
@@ -131,23 +141,24 @@ function readme(plan: SystemdPlan, hosts: readonly string[], places: ReadonlyMap
     `  node ${entry} node --config ${shellWord(folder)}/${place.host}/${first}/node.yaml`,
     '',
     'Or all nodes of a machine as services of your user, which stay when you log out and come back after a restart.',
-    `They run ${node}; where Node has another path, change ExecStart in orrery-node@.service.`,
+    `They run ${node}; where Node has another path, change ExecStart in ${service}@.service.`,
+    `Variables such as HF_TOKEN or ORRERY_VAULT_PASSPHRASE go into ~/.config/orrery/${service}.env.`,
     `There, in ${wholeFolder}/HOST:`,
-    '  mkdir -p ~/.config/systemd/user && cp orrery-node@.service ~/.config/systemd/user/ && systemctl --user daemon-reload',
+    `  mkdir -p ~/.config/systemd/user && cp ${service}@.service ~/.config/systemd/user/ && systemctl --user daemon-reload`,
     '  loginctl enable-linger',
-    '  for node in */; do systemctl --user enable --now orrery-node@${node%/}; done',
+    `  for node in */; do systemctl --user enable --now ${service}@\${node%/}; done`,
     '',
     'Show their status and the log of one:',
-    "  systemctl --user list-units 'orrery-node@*'",
-    `  journalctl --user --unit orrery-node@${first} --follow`,
+    `  systemctl --user list-units '${service}@*'`,
+    `  journalctl --user --unit ${service}@${first} --follow`,
     `  node ${entry} status ${wholeFolder}/${place.host}`,
     '',
     'Stop them; records and journals stay in the folders of the nodes, and the next start goes on from there:',
-    "  systemctl --user stop 'orrery-node@*'",
+    `  systemctl --user stop '${service}@*'`,
     '',
-    'Rolling upgrade: copy the new code, and restart one node after the other, each when the one before is ready:',
+    'Rolling upgrade: deploy again, copy code and folders, and restart one node after the other, each when the one before is ready:',
     '  for node in */; do',
-    '    systemctl --user restart orrery-node@${node%/}',
+    `    systemctl --user restart ${service}@\${node%/}`,
     "    until curl --silent --fail http://$(sed --quiet 's/^control: //p' $node/node.yaml)/readyz; do sleep 1; done",
     '  done',
     '',

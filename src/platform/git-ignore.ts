@@ -12,7 +12,7 @@ const heading = '# Orrery keeps secrets and personal data out of git.';
 
 /**
  * Makes an existing folder ignore itself. If it also has files of the user, only `names` are ignored.
- * A name may begin or end with `*`.
+ * In a name, `*` stands for any text.
  */
 export function keepFolderOutOfGit(folder: string, names: readonly string[] = ['*']): void {
   const isOwn = (entry: string): boolean => names.some((name) => matches(entry, name));
@@ -20,15 +20,21 @@ export function keepFolderOutOfGit(folder: string, names: readonly string[] = ['
   addRules(folder, isShared ? names.map((name) => `/${name}`) : ['*']);
 }
 
-/** Ignores one file, in an existing folder that the user chose. */
+/** Ignores one file and its drafts, in an existing folder that the user chose. */
 export function keepFileOutOfGit(file: string): void {
-  const literal = basename(file).replaceAll(/[\\*?[ ]/gu, '\\$&').replaceAll(/[\r\n]/gu, '?');
-  addRules(dirname(file), [`/${literal}`]);
+  const rule = ruleFor(basename(file));
+  addRules(dirname(file), [rule, `${rule}.*.tmp`]);
 }
 
+/** Ignores files or folders by their paths, with slashes, from an existing folder. */
+export function keepPathsOutOfGit(folder: string, paths: readonly string[]): void {
+  addRules(folder, paths.map(ruleFor));
+}
+
+const ruleFor = (path: string): string => `/${path}`.replaceAll(/[\\*?[ ]/gu, '\\$&').replaceAll(/[\r\n]/gu, '?');
+
 function matches(entry: string, name: string): boolean {
-  if (name.startsWith('*')) return entry.endsWith(name.slice(1));
-  return name.endsWith('*') ? entry.startsWith(name.slice(0, -1)) : entry === name;
+  return new RegExp(`^${name.replaceAll('.', '\\.').replaceAll('*', '.*')}$`, 'u').test(entry);
 }
 
 function addRules(folder: string, rules: readonly string[]): void {

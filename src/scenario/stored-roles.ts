@@ -195,7 +195,8 @@ const secretPattern = new RegExp([
 const secretModulePattern = /^\.|(?:^|[._-])(?:secrets?|credentials?|passwords?|api[-_]?keys?)\.[^.]+$/iu;
 const modulePattern = /\.[cm]?[jt]s$/u;
 
-const isSecret = (name: string): boolean => (modulePattern.test(name) ? secretModulePattern : secretPattern).test(name);
+/** Whether the name of a file suggests that it holds a secret. */
+export const isSecret = (name: string): boolean => (modulePattern.test(name) ? secretModulePattern : secretPattern).test(name);
 
 /** Role files and all that they load by path, with what is left out and why. */
 function filesBehind(roleFiles: readonly string[], project: string): { found: Map<string, Uint8Array>; left: Map<string, string> } {

@@ -7,63 +7,66 @@
  */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, randomBytes } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { publicKeyBytes } from '../crypto/identity.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import { keepFolderOutOfGit } from '../platform/git-ignore.ts';
+import { createFile } from '../platform/whole-file.ts';
 import type { Problem } from '../scenario/problems.ts';
 
 export type KeyFilesMade =
   | { readonly kind: 'made'; readonly publicKeys: ReadonlyMap<NodeId, Uint8Array>; readonly added: number }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
 
+const asSecret = { mode: 0o600, flush: true };
+
 export const keyFileOf = (node: NodeId): string => `${node}.pem`;
 
 /** The file with the token of the control servers. */
 export const tokenFile = 'control.token';
 
-/** Makes the token of a network, if its folder has none. */
-export function makeTokenFile(folder: string): void {
+export const newToken = (): string => randomBytes(32).toString('hex');
+
+/** Saves the token of a network, if its folder of keys has none. */
+export function makeTokenFile(folder: string, token: string = newToken()): void {
   const file = join(folder, tokenFile);
-  if (!existsSync(file)) writeFileSync(file, randomBytes(32).toString('hex'), { mode: 0o600, flag: 'wx' });
+  if (!existsSync(file)) createFile(file, token, asSecret);
 }
 
 /** Makes the keys that a folder lacks, and returns the public keys of all nodes. */
 export function makeKeyFiles(folder: string, nodes: readonly NodeId[]): KeyFilesMade {
-  mkdirSync(dirname(folder), { recursive: true });
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
   const publicKeys = new Map<NodeId, Uint8Array>();
   const problems: Problem[] = [];
-  let added = 0;
+  const missing = nodes.filter((node) => !existsSync(join(folder, keyFileOf(node))));
+  saveKeyFiles(folder, new Map(missing.map((node) => [node, newKey().pem])));
   for (const node of nodes) {
     const file = join(folder, keyFileOf(node));
-    const key = existsSync(file) ? readKey(file) : makeKey(file);
-    if (typeof key === 'string') {
-      problems.push({ at: { file }, path: '', message: key });
-      continue;
-    }
-    added += key.isNew ? 1 : 0;
-    publicKeys.set(node, key.publicKey);
+    const key = readKeyFile(file);
+    if (typeof key === 'string') problems.push({ at: { file }, path: '', message: key });
+    else publicKeys.set(node, key);
   }
-  return problems.length > 0 ? { kind: 'refused', problems } : { kind: 'made', publicKeys, added };
+  return problems.length > 0 ? { kind: 'refused', problems } : { kind: 'made', publicKeys, added: missing.length };
 }
 
-interface KeyInFile {
-  readonly publicKey: Uint8Array;
-  readonly isNew: boolean;
-}
-
-/** `wx`: a file that another process made in the meantime stays as it is. */
-function makeKey(file: string): KeyInFile {
+export function newKey(): { readonly publicKey: Uint8Array; readonly pem: string } {
   const { privateKey, publicKey } = generateKeyPairSync('ed25519');
-  writeFileSync(file, privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600, flag: 'wx' });
-  return { publicKey: bytesOf(publicKey), isNew: true };
+  return { publicKey: bytesOf(publicKey), pem: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString() };
 }
 
-function readKey(file: string): KeyInFile | string {
+/** Makes the folder of keys, and adds these. A file that another process made in the meantime stays as it is. */
+export function saveKeyFiles(folder: string, pems: ReadonlyMap<NodeId, string>): void {
+  mkdirSync(dirname(folder), { recursive: true });
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  keepFolderOutOfGit(folder, ['*.pem', '*.pem.*', `${tokenFile}*`]);
+  for (const [node, pem] of pems) createFile(join(folder, keyFileOf(node)), pem, asSecret);
+}
+
+/** The public key of a file, or what is wrong with the file. */
+export function readKeyFile(file: string): Uint8Array | string {
   try {
     const key = createPrivateKey(readFileSync(file));
-    if (key.asymmetricKeyType === 'ed25519') return { publicKey: bytesOf(createPublicKey(key)), isNew: false };
+    if (key.asymmetricKeyType === 'ed25519') return bytesOf(createPublicKey(key));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'EACCES' || code === 'EISDIR') return `cannot be read (${code})`;

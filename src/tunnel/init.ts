@@ -1,13 +1,19 @@
-/** Writes the folders of a tunnel's server and clients. No existing key is ever replaced. */
+/**
+ * Writes the folders of a tunnel's server and clients. No existing key is ever replaced.
+ *
+ * A folder gets its name only when it is complete. Repeating an interrupted command finishes it.
+ */
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { isSeq, parseDocument, stringify } from 'yaml';
 import { toHex } from '../kernel/bytes.ts';
 import { isLoopback } from '../node/control/loopback.ts';
+import { keepFolderOutOfGit } from '../platform/git-ignore.ts';
 import { primitivesNode } from '../platform/primitives.ts';
 import { orRefuse } from '../platform/refused.ts';
+import { replaceFile } from '../platform/whole-file.ts';
 import { formatAddress, parseAddress } from './carriers/carrier.ts';
 import type { CarrierName } from './carriers/carrier.ts';
 import { makeCertificate } from './carriers/certificate.ts';
@@ -36,26 +42,35 @@ function refuseExisting(folder: string, advice: string): void {
   if (existsSync(folder)) throw fileRefused(folder, `exists already, and may hold keys: ${advice}`);
 }
 
-function writeFolder(folder: string, files: Readonly<Record<string, string>>): void {
+const draftOf = (folder: string): string => join(dirname(folder), `.${basename(folder)}.orrery-draft`);
+const publish = (folder: string): void => orRefuse('write', folder, () => renameSync(draftOf(folder), folder));
+
+function writeDraft(folder: string, files: Readonly<Record<string, string>>): void {
   orRefuse('write to', folder, () => {
     mkdirSync(dirname(folder), { recursive: true });
-    mkdirSync(folder, { mode: 0o700 });
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text, { mode: 0o600, flag: 'wx', flush: true });
+    const draft = draftOf(folder);
+    rmSync(draft, { recursive: true, force: true });
+    mkdirSync(draft, { mode: 0o700 });
+    keepFolderOutOfGit(draft);
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(draft, name), text, { mode: 0o600, flag: 'wx', flush: true });
   });
 }
 
 /** Makes `server` and `client` in the folder. */
 export async function initTunnel(folder: string, options: InitOptions): Promise<void> {
-  for (const end of ['server', 'client']) refuseExisting(join(folder, end), 'name another folder');
+  const [server, client] = [join(folder, 'server'), join(folder, 'client')];
+  if (existsSync(draftOf(server)) && existsSync(client) && !existsSync(server)) return publish(server);
+  for (const end of [server, client]) refuseExisting(end, 'name another folder');
   const { cert, key } = await makeCertificate([options.host]);
-  writeFolder(join(folder, 'server'), {
+  writeDraft(server, {
     [configurationFile]: serverText(options),
     'server.key': `${toHex(randomBytes(32))}\n`,
     'ticket.key': `${toHex(randomBytes(32))}\n`,
     'certificate.pem': cert,
     'certificate.key': key,
   });
-  await addClient(join(folder, 'server'), join(folder, 'client'), { name: 'client', listen: options.listen, host: options.host });
+  await addClient(draftOf(server), client, { name: 'client', listen: options.listen, host: options.host });
+  publish(server);
 }
 
 function serverText({ target, host, port, carriers, shaping = 'none' }: InitOptions): string {
@@ -98,7 +113,9 @@ export interface ClientOptions {
 export async function addClient(serverPath: string, folder: string, { name, listen, host }: ClientOptions): Promise<void> {
   const server = await loadEnd(serverPath, 'server');
   const { file, clients } = server;
-  if (clients.some((client) => client.name === name)) throw fileRefused(file, `has a client "${name}" already: choose another name`);
+  const namesake = clients.find((client) => client.name === name);
+  if (namesake !== undefined && isDraftOf(namesake.key, folder)) return publish(folder);
+  if (namesake !== undefined) throw fileRefused(file, `has a client "${name}" already: choose another name`);
   if (clients.length === clientsMax) throw fileRefused(file, `has ${clientsMax} clients, which is the limit: remove one`);
   refuseExisting(folder, 'choose another name, or another folder with --out');
   const { pem, first } = await readChain(server.folder, server.certificateFile);
@@ -121,13 +138,19 @@ policy: adaptive
 routes:
 ${routes.map((route) => `  - ${flowMap(route)}`).join('\n')}
 ${mimics(server) ? '' : frequentProbes}`;
-  writeFolder(folder, { [configurationFile]: text, 'client.key': `${toHex(secret)}\n`, 'certificate.pem': pem });
+  writeDraft(folder, { [configurationFile]: text, 'client.key': `${toHex(secret)}\n`, 'certificate.pem': pem });
   try {
     orRefuse('write', file, () => listClient(file, name, publicKeyOf(secret)));
   } catch (error) {
-    rmSync(folder, { recursive: true });
+    rmSync(draftOf(folder), { recursive: true });
     throw error;
   }
+  publish(folder);
+}
+
+function isDraftOf(key: string, folder: string): boolean {
+  const draft = draftOf(folder);
+  return existsSync(join(draft, 'client.key')) && publicKeyOf(readKey(draft, 'client.key')) === key;
 }
 
 function listClient(file: string, name: string, key: string): void {
@@ -136,7 +159,5 @@ function listClient(file: string, name: string, key: string): void {
   if (!isSeq(clients)) throw fileRefused(file, 'cannot be changed safely: save it as plain YAML in UTF-8, with a list under "clients"');
   clients.flow = false;
   clients.add(document.createNode({ name, key }, { flow: true }));
-  const unfinished = `${file}.unfinished`;
-  writeFileSync(unfinished, document.toString({ lineWidth: 0 }), { mode: 0o600, flush: true });
-  renameSync(unfinished, file);
+  replaceFile(file, document.toString({ lineWidth: 0 }), { mode: 0o600, flush: true });
 }

@@ -18,7 +18,7 @@ const deploy = (target: string, out: string, ...words: string[]) =>
 /** What stands in the key files, by name: the line of base64 in PEM, and the token. */
 function secretsIn(out: string): Map<string, string> {
   const textOf = (name: string): string => readFileSync(join(out, 'keys', name), 'utf8').replaceAll(/^---.*$|\s/gmu, '');
-  return new Map(readdirSync(join(out, 'keys')).map((name) => [name, textOf(name)]));
+  return new Map(readdirSync(join(out, 'keys')).filter((name) => name !== '.gitignore').map((name) => [name, textOf(name)]));
 }
 
 describe.each(['compose', 'kubernetes'])('orrery deploy --target %s', (target) => {
@@ -100,15 +100,15 @@ describe('orrery deploy of a live network', () => {
     expect(words[0]).toContain('--host $(id) is not a host name');
   });
 
-  it('keeps the settings that an operator added, and names those that it replaces', async () => {
+  it('keeps the settings that an operator added or changed, and names them', async () => {
     const out = join(temporaryFolder(), 'network');
     const file = join(out, '127.0.0.1', 'worker-01', 'node.yaml');
     await deploy('systemd', out, '--set', 'nodes.worker=7');
     writeFileSync(file, `${readFileSync(file, 'utf8').replace('log: json', 'log: text')}httpLimits: published\n`);
     const { words } = await deploy('systemd', out);
-    expect(words).toEqual(expect.arrayContaining([`Kept httpLimits in ${file}.`, expect.stringMatching(/^Replaced .*log in /u)]));
+    expect(words).toContain(`Kept log, httpLimits in ${file}.`);
     const { httpLimits, log, set } = parse(readFileSync(file, 'utf8')) as Record<string, unknown>;
-    expect([httpLimits, log, set]).toEqual(['published', 'json', undefined]);
+    expect([httpLimits, log, set]).toEqual(['published', 'text', undefined]);
   });
 
   it('says what to do outside a project', async () => {

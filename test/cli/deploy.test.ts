@@ -57,7 +57,8 @@ describe('orrery deploy --target kubernetes-job', () => {
     const words = ['--seeds', '1..10000', '--queue-secret', 'orrery-queue/address', '--parallelism', '8', '--set', 'network.loss=1%'];
     const { exitCode, results } = await deploy(out, ...words);
     expect({ exitCode, results }).toEqual({ exitCode: 0, results: [`deploy=kubernetes-job out=${out} files=5`] });
-    expect(readdirSync(out).sort()).toEqual(['Dockerfile', 'Dockerfile.dockerignore', 'README.txt', 'coordinator.yaml', 'workers.yaml']);
+    expect(readdirSync(out).sort())
+      .toEqual(['.orrery-deploy.json', 'Dockerfile', 'Dockerfile.dockerignore', 'README.txt', 'coordinator.yaml', 'workers.yaml']);
     const workers = jobIn(out, 'workers.yaml');
     expect(workers.spec).toMatchObject({ completionMode: 'Indexed', completions: 8, parallelism: 8, backoffLimitPerIndex: 5 });
     const coordinator = jobIn(out, 'coordinator.yaml');

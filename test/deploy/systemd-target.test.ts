@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { nodePlaces, systemdFiles } from '../../src/deploy/systemd-target.ts';
+import { nodePlaces, systemdFiles, unitName } from '../../src/deploy/systemd-target.ts';
 import { readNodeConfiguration } from '../../src/service/node-configuration.ts';
 import { readRoster } from '../../src/service/roster.ts';
 import { outputOf, programOrSkip } from '../support/outside-programs.ts';
@@ -58,7 +58,16 @@ describe('a live network as services of some machines', () => {
     const files = filesFor({ worker: 1 }, ['127.0.0.1']);
     expect(files.get('127.0.0.1/worker-00/node.yaml')).toContain('- /ip4/127.0.0.1/tcp/4001');
     expect(files.get('README.txt')).not.toContain('rsync');
-    expect(files.get('127.0.0.1/orrery-node@.service')).toContain('--config "/srv/network/127.0.0.1/%i/node.yaml"');
+    const unit = `127.0.0.1/${unitName({ wholeFolder: '/srv/network' })}@.service`;
+    expect(files.get(unit)).toContain('--config "/srv/network/127.0.0.1/%i/node.yaml"');
+  });
+
+  it('names its unit after its folder, and so do all commands of the README', () => {
+    const names = ['/srv/network', '/srv/other/network', '/srv/ü ü'].map((wholeFolder) => unitName({ wholeFolder }));
+    expectDistinct(names);
+    for (const name of names) expect(name).toMatch(/^orrery[a-z\d-]+$/u);
+    const readme = filesFor({ worker: 1 }, ['127.0.0.1']).get('README.txt')!;
+    expect(new Set(readme.match(/[\w-]+(?=@)/gu))).toEqual(new Set([names[0]]));
   });
 
   it.for(['plain', 'my projects', '100%h', '$HOME ${USER}', `o'brien "b"`, 'a\\nb;#ü', 'last ', 'last\\'])(
@@ -71,7 +80,7 @@ describe('a live network as services of some machines', () => {
       mkdirSync(projectFolder);
       writeFileSync(paths.node, '#!/bin/sh\nprintf "%s\\n" "$@"\n', { mode: 0o755 });
       const files = systemdFiles({ ...networkPlan({ worker: 1 }), ...paths, hosts: ['127.0.0.1'] });
-      writeFileSync(unit, files.get('127.0.0.1/orrery-node@.service')!);
+      writeFileSync(unit, files.get(`127.0.0.1/${unitName(paths)}@.service`)!);
       const verify = (env: Readonly<Record<string, string>>) =>
         spawnSync(analyze, ['--user', 'verify', unit], { encoding: 'utf8', env: { HOME: folder, XDG_RUNTIME_DIR: folder, ...env } });
       expect(verify({})).toMatchObject({ stderr: '', status: 0 });

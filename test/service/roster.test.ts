@@ -23,7 +23,7 @@ describe('key files', () => {
     const folder = join(temporaryFolder(), 'keys');
     const { publicKeys, added } = madeKeys(folder);
     expect(added).toBe(4);
-    expect(readdirSync(folder)).toEqual(['bootstrap-00.pem', 'worker-00.pem', 'worker-01.pem', 'worker-03.pem']);
+    expect(readdirSync(folder)).toEqual(['.gitignore', 'bootstrap-00.pem', 'worker-00.pem', 'worker-01.pem', 'worker-03.pem']);
     for (const [id, publicKey] of publicKeys) {
       const file = join(folder, `${id}.pem`);
       expect(statSync(file).mode & 0o777).toBe(0o600);

@@ -1,12 +1,14 @@
 /** The files of `orrery chain`. Each is a JSON object that names its `format` and `version`, with bytes as `{"$bytes": hex}`. */
-import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import { syncFolder } from '../../node/storage/sync-folder.ts';
+import { keepFileOutOfGit } from '../../platform/git-ignore.ts';
 import { jsonOf, jsonToValue } from '../../platform/json-value.ts';
 import { orRefuse } from '../../platform/refused.ts';
+import { createFile, replaceFile as replaceWholeFile } from '../../platform/whole-file.ts';
 import { CheckpointSchema, handoversMax, HeadSchema } from '../../protocols/chain/heads.ts';
 import type { Checkpoint, Head } from '../../protocols/chain/heads.ts';
 import { StateKeySchema } from '../../protocols/chain/messages.ts';
@@ -82,24 +84,16 @@ export async function readFile<Kind extends Public>(kind: Kind, file: string): P
   return parseFile(kind, file, read.text);
 }
 
-function writeDurably<Kind extends keyof Files>(kind: Kind, file: string, content: Files[Kind]): void {
-  const opened = openSync(file, 'wx', kind === 'wallet' ? 0o600 : 0o666);
-  try {
-    writeFileSync(opened, `${JSON.stringify(jsonOf({ format: formatOf(kind), version, ...content }), null, 2)}\n`);
-    fsyncSync(opened);
-  } catch (error) {
-    rmSync(file, { force: true });
-    throw error;
-  } finally {
-    closeSync(opened);
-  }
+function textOfFile<Kind extends keyof Files>(kind: Kind, content: Files[Kind]): string {
+  return `${JSON.stringify(jsonOf({ format: formatOf(kind), version, ...content }), null, 2)}\n`;
 }
 
 export function writeNewFile<Kind extends keyof Files>(kind: Kind, file: string, content: Files[Kind]): void {
   if (existsSync(file)) throw new CommandRefused(`${file} exists already, and stays as it is: name a new file`);
   orRefuse('write', file, () => {
     mkdirSync(dirname(file), { recursive: true, mode: kind === 'wallet' ? 0o700 : 0o777 });
-    writeDurably(kind, file, content);
+    if (kind === 'wallet') keepFileOutOfGit(file);
+    createFile(file, textOfFile(kind, content), { mode: kind === 'wallet' ? 0o600 : 0o666, flush: true });
     syncFolder(dirname(file));
   });
 }
@@ -112,9 +106,5 @@ export async function replaceFile<Kind extends Public>(kind: Kind, file: string,
     throw error;
   });
   if (before?.chain !== content.chain) throw new CommandRefused(`${file} exists, and is no ${kind} of this chain: name a new file`);
-  const unfinished = `${file}.${process.pid}.unfinished`;
-  orRefuse('write', file, () => {
-    writeDurably(kind, unfinished, content);
-    renameSync(unfinished, file);
-  });
+  replaceWholeFile(file, textOfFile(kind, content), { flush: true });
 }

@@ -4,7 +4,7 @@
  * The scenario lists each validator and balance of the genesis, so nodes that are added later do not change the chain.
  */
 import { createPrivateKey } from 'node:crypto';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { toHex } from '../../kernel/bytes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -15,6 +15,7 @@ import { signaturesOf } from '../../node/host/node-vault.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { primitivesNode } from '../../platform/primitives.ts';
 import { orRefuse } from '../../platform/refused.ts';
+import { replaceFile } from '../../platform/whole-file.ts';
 import { deployedSecret } from '../../protocols/chain/acts.ts';
 import type { KeyUse } from '../../protocols/chain/acts.ts';
 import { SectionRefused } from '../../protocols/define.ts';
@@ -36,6 +37,7 @@ import { nodeIdsOf } from '../../service/roster.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { scenarioFile } from '../scenario-names.ts';
 import { keepSecretsOutOfGit, refuseForeignFolder } from '../verbs/deployment-folder.ts';
+import { contentOf, keepCopy } from '../verbs/deployment-record.ts';
 import { readFile, writeNewFile } from './files.ts';
 import { amountOf, countOf, decimal, folderOf, isName, walletFileOf } from './flags.ts';
 import type { Call } from './flags.ts';
@@ -77,6 +79,7 @@ async function load({ flags, terminal, engine }: Call, given: string | undefined
     for (const problem of loaded.problems) terminal.words(problemText(problem));
     throw new CommandRefused(`${file} is invalid, and nothing was written`);
   }
+  for (const note of loaded.notes) terminal.words(note);
   if (loaded.scenario.sections['ledger'] !== undefined) return { loaded, file };
   throw new CommandRefused(`${file} has no validators: add \`validator: 4\` to its nodes`);
 }
@@ -133,6 +136,8 @@ const steadinessNotes = {
   refused: 'The scenario has `simplex.steadyBlocks: false`, so any sender can shorten the deadlines of the market.',
 };
 
+const heading = '# Written by orrery chain init. `ledger` is the genesis: any change of it makes another chain.\n';
+
 function scenarioText(loaded: LoadedScenario, file: string, folder: string, plan: GenesisPlan): string {
   const { scenario, words } = loaded;
   const steady = steadinessOf(loaded) === 'added' ? { simplex: { ...words['simplex'] as ValueMap | undefined, steadyBlocks: true } } : {};
@@ -145,7 +150,6 @@ function scenarioText(loaded: LoadedScenario, file: string, folder: string, plan
   };
   const { roles } = withRolesSeenFrom(scenario, file, folder, new Map());
   const own = words['roles'] === undefined ? {} : { roles };
-  const heading = '# Written by orrery chain init. `ledger` is the genesis: any change of it makes another chain.\n';
   return heading + yamlText({ ...words, ...own, ...steady, ledger });
 }
 
@@ -155,19 +159,25 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
   if (!existsSync(join(folder, 'wallets'))) orRefuse('read', folder, () => refuseForeignFolder(folder));
   const { loaded, file } = await load(call, given);
   const unkeyed = planIn(loaded);
+  const before = existsSync(genesisPath) ? await readFile('checkpoint', genesisPath) : undefined;
+  const found = contentOf(scenarioPath)?.toString();
+  if (before === undefined && found?.includes(heading.trim()) === false) {
+    throw new CommandRefused(`${scenarioPath} was not written by orrery chain init: rename it, or name another folder with --net`);
+  }
   orRefuse('write', folder, () => keepSecretsOutOfGit(folder));
   const identities = makeKeyFiles(join(folder, 'keys'), nodeIdsOf(loaded.scenario.nodes));
   if (identities.kind === 'refused') throw new CommandRefused(problemText(identities.problems[0]!));
   const keys = keysOf(unkeyed, call);
   const plan = planIn(loaded, keys);
   const { digest: chain, set } = genesisOf(plan, { account: (name) => keys[name]!.account, vote: (name) => keys[name]!.vote! });
-  const before = existsSync(genesisPath) ? await readFile('checkpoint', genesisPath) : undefined;
   if (before !== undefined && before.chain !== chain) {
     throw new CommandRefused(`${folder} holds another chain, which stays as it is: name a new folder with --net`);
   }
   // The owner may have edited the scenario of a chain that exists.
-  if (before === undefined || !existsSync(scenarioPath)) {
-    orRefuse('write', scenarioPath, () => writeFileSync(scenarioPath, scenarioText(loaded, file, folder, plan)));
+  if (before === undefined || found === undefined) {
+    const text = scenarioText(loaded, file, folder, plan);
+    if (found !== undefined && found !== text) call.terminal.words(`The earlier scenario is now ${keepCopy(scenarioPath, found)}.`);
+    replaceFile(scenarioPath, text, { flush: true });
     const steadiness = steadinessOf(loaded);
     if (steadiness !== undefined) call.terminal.words(steadinessNotes[steadiness]);
   }

@@ -1,11 +1,12 @@
 /** Fills the templates of a privacy notice and of terms from the inventory and the operator's details, and checks the result. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { toHex } from '../../kernel/bytes.ts';
 import { printable, printableJson } from '../../kernel/plain-words.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
+import { replaceFile } from '../../platform/whole-file.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -78,16 +79,16 @@ export async function notice(place: string, flags: NoticeFlags, surroundings: Su
   const inventory = inventoryOf(await readInventory(), scenario);
   const fields = fieldsOf(inventory, scenario, flags.operator === undefined ? {} : await readYaml(flags.operator, DetailsSchema));
   const files = documents.map((name) => join(flags.out, name));
-  const existing = files.find((file) => existsSync(file));
+  const texts = documents.map((name) => readFileSync(operatorFile(name), 'utf8')
+    .replaceAll(/\{\{(\w+)\}\}/gu, (_, field: string) => fields.get(field) ?? filled(field, undefined)))
+    .map((text) => `${text}\n${markOf(inventory, scenario)}\n`);
+  // An interrupted command has written only the first document.
+  const isResumed = !files.every(existsSync);
+  const existing = files.find((file, index) => existsSync(file) && !(isResumed && readFileSync(file, 'utf8') === texts[index]));
   if (existing !== undefined && flags.replace !== true) {
     throw new CommandRefused(`${existing} exists already, and may have been edited: give --replace, or another folder with --out`);
   }
-  const texts = documents.map((name) => readFileSync(operatorFile(name), 'utf8')
-    .replaceAll(/\{\{(\w+)\}\}/gu, (_, field: string) => fields.get(field) ?? filled(field, undefined)));
-  orRefuse('write', flags.out, () => {
-    mkdirSync(flags.out, { recursive: true });
-    for (const [index, file] of files.entries()) writeFileSync(file, `${texts[index]}\n${markOf(inventory, scenario)}\n`);
-  });
+  for (const [index, file] of files.entries()) replaceFile(file, texts[index]!);
   const unfilled = unfilledIn(texts.join('\n'));
   if (flags.json === true) terminal.result(printableJson({ files, unfilled }));
   else terminal.result(`Wrote ${files.join(' and ')}. They are filled templates, and not legal advice.`);

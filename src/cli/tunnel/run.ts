@@ -3,6 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
 import { lockFolder } from '../../node/storage/open-node-folder.ts';
 import { TokenBucket } from '../../kernel/token-bucket.ts';
+import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { parseAddress } from '../../tunnel/carriers/carrier.ts';
 import { connectTunnel } from '../../tunnel/client.ts';
@@ -42,6 +43,7 @@ async function run<Configuration extends TunnelConfiguration>(
   warnOfCarriers(configuration.routes.map(({ address }) => parseAddress(address).carrier), terminal);
   const folder = stateFolderOf(configuration.file);
   orRefuse('make', folder, () => mkdirSync(folder, { recursive: true, mode: 0o700 }));
+  keepFolderOutOfGit(folder);
   const closers: (() => unknown)[] = [lockFolder(folder)];
   try {
     const log = boundedLog(terminal);

@@ -3,20 +3,27 @@
  *
  * It starts nothing and connects to no cluster. src/deploy/kubernetes-target has the contents of the files.
  */
-import { modelRequestOf } from '../../ml/transformer/model-names.ts';
-import { dataFileNames } from '../../scenario/data/data-files.ts';
+import { dirname, resolve } from 'node:path';
+import type { Content } from '../../deploy/edited-files.ts';
 import { kubernetesFiles, objectName } from '../../deploy/kubernetes-target.ts';
 import type { DeploymentFiles } from '../../deploy/kubernetes-target.ts';
 import { seedsOf } from '../../analysis/study/seeds.ts';
 import { CommandRefused } from '../command-refused.ts';
 import type { DeployFlags, Surroundings } from '../surroundings.ts';
-import { imageOf, isOwnRepository, loadForDeployment, pathInImage, refuseForeignFolder, writeDeployment } from './deployment-folder.ts';
+import { findData, isFromHub } from './deployment-data.ts';
+import {
+  imageOf, isOwnRepository, loadForDeployment, pathInImage, refuseForeignFolder, reportDeployment,
+} from './deployment-folder.ts';
+import { changeFolder, readRecord } from './deployment-record.ts';
+import { imageContents, isInProject } from './image-contents.ts';
+import type { FoundContents, ImagedScenario } from './image-contents.ts';
 
 /** The results of reading the scenarios. */
 interface ReadScenarios {
   readonly files: readonly string[];
   readonly firstName: string;
   readonly needsData: boolean;
+  readonly image: FoundContents;
 }
 
 /** Writes the files of a hunt. */
@@ -24,7 +31,9 @@ export async function deployHunt(scenarios: readonly string[], flags: DeployFlag
   const seeds = seedCount(flags.seeds);
   refuseForeignFolder(flags.out);
   const read = await readScenarios(scenarios, flags, surroundings);
-  return writeDeployment(filesOf(read, seeds, flags), flags, surroundings);
+  const files = new Map<string, Content>([...read.image.files, ...filesOf(read, seeds, flags)]);
+  const changed = changeFolder(flags.out, readRecord(flags.out), files);
+  return reportDeployment(files.size, [...changed, ...read.image.words], flags, surroundings);
 }
 
 function filesOf(read: ReadScenarios, seeds: number, flags: DeployFlags): DeploymentFiles {
@@ -44,6 +53,7 @@ function filesOf(read: ReadScenarios, seeds: number, flags: DeployFlags): Deploy
     folder: flags.out,
     isCheckout: isOwnRepository(),
     needsData: read.needsData,
+    contents: read.image.contents,
   });
 }
 
@@ -64,14 +74,21 @@ function secretOf(text: string): { readonly name: string; readonly key: string }
 }
 
 async function readScenarios(scenarios: readonly string[], flags: DeployFlags, surroundings: Surroundings): Promise<ReadScenarios> {
-  const files: string[] = [];
-  const names: string[] = [];
-  let needsData = false;
+  const read: ImagedScenario[] = [];
   for (const file of scenarios) {
-    const { scenario, registry } = await loadForDeployment(file, flags, surroundings);
-    files.push(pathInImage(file));
-    names.push(scenario.name);
-    needsData ||= dataFileNames(scenario, registry).some((name) => modelRequestOf(name)?.model !== 'tiny');
+    const loaded = await loadForDeployment(file, flags, surroundings);
+    const data = await findData(loaded, file, flags, surroundings.terminal);
+    // Each pod simulates all nodes, so the image has the data that the scenario names.
+    const inputs = data.items.flatMap(({ path }) => path ?? []).filter(isInProject);
+    const { recording } = loaded.scenario;
+    const recordings = recording === undefined ? [] : [resolve(dirname(file), recording)];
+    read.push({ file, loaded, data, paths: [file, ...inputs, ...recordings] });
   }
-  return { files, firstName: names[0]!, needsData };
+  const local = read.flatMap(({ data }) => data.items).filter((item) => !isFromHub(item));
+  return {
+    files: scenarios.map(pathInImage),
+    firstName: read[0]!.loaded.scenario.name,
+    needsData: local.some(({ path }) => path === undefined || !isInProject(path)),
+    image: imageContents(read, flags),
+  };
 }

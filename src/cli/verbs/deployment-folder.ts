@@ -3,15 +3,18 @@
  *
  * Scenarios are checked here, so that an error appears once and not in the logs of a hundred pods.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative, resolve, sep } from 'node:path';
-import type { DeploymentFiles } from '../../deploy/kubernetes-target.ts';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join, relative, resolve, sep } from 'node:path';
+import { gitIgnoreName } from '../../platform/git-ignore.ts';
+import { orRefuse } from '../../platform/refused.ts';
+import { createFile, isDraft } from '../../platform/whole-file.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import type { Loaded } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { DeployFlags, Surroundings } from '../surroundings.ts';
+import { recordName } from './deployment-record.ts';
 
 /** Reads a scenario with the files that its containers will have; refuses scenarios that need others. */
 export async function loadForDeployment(
@@ -21,7 +24,10 @@ export async function loadForDeployment(
 ): Promise<Extract<Loaded, { kind: 'loaded' }>> {
   const { systems } = await engine();
   const loaded = await loadScenario({ file, overrides: flags.set, systems });
-  if (loaded.kind === 'loaded') return loaded;
+  if (loaded.kind === 'loaded') {
+    for (const note of loaded.notes) terminal.words(note);
+    return loaded;
+  }
   for (const problem of loaded.problems) terminal.words(problemText(problem));
   throw new CommandRefused(`${file} is invalid and cannot be deployed`);
 }
@@ -43,15 +49,15 @@ export function imageOf({ image }: DeployFlags, otherwise: string): string {
 /** Refuses a folder that contains anything other than a deployment. */
 export function refuseForeignFolder(folder: string): void {
   if (!existsSync(folder)) return;
-  const names = readdirSync(folder);
-  if (names.length === 0 || names.includes('Dockerfile') || names.includes('keys')) return;
+  const names = orRefuse('read', folder, () => readdirSync(folder)).filter((name) => name !== gitIgnoreName && !isDraft(name));
+  if (names.length === 0 || [recordName, 'Dockerfile', 'keys'].some((name) => names.includes(name))) return;
   throw new CommandRefused(`${folder} holds something else (${names[0]}): name a folder of its own`);
 }
 
-/** Makes the folder, with a .gitignore. */
+/** Gives the folder a .gitignore for secrets that the user adds, if it has none. Folders of secrets have their own. */
 export function keepSecretsOutOfGit(folder: string): void {
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, '.gitignore'), '# Secrets stay out of every repository.\n*.pem\n*.token\n*.wallet\n');
+  const file = join(folder, gitIgnoreName);
+  if (!existsSync(file)) createFile(file, '# Secrets stay out of every repository.\n*.pem\n*.token\n*.wallet\n');
 }
 
 /** Whether the working folder is Orrery's own repository, and not a project that has it as a dependency. */
@@ -64,14 +70,12 @@ export function isOwnRepository(): boolean {
   }
 }
 
-/** Writes the files, and prints where to continue. */
-export function writeDeployment(files: DeploymentFiles, { target, out }: DeployFlags, { terminal }: Surroundings): number {
-  for (const [name, text] of files) {
-    const file = join(out, name);
-    mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, text);
-  }
+/** Prints what was written, and where to continue. */
+export function reportDeployment(
+  fileCount: number, words: readonly string[], { target, out }: DeployFlags, { terminal }: Surroundings,
+): number {
+  for (const line of words) terminal.words(line);
   terminal.words(`${join(out, 'README.txt')} says what to do with the files.`);
-  terminal.result(`deploy=${target} out=${out} files=${files.size}`);
+  terminal.result(`deploy=${target} out=${out} files=${fileCount}`);
   return exitCodes.pass;
 }

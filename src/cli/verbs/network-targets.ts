@@ -1,60 +1,106 @@
 /**
- * The targets of `orrery deploy` for live networks: they turn flags into files, and copy the keys to the
- * places where nodes read them. Each target checks the flags before any key is made.
+ * The targets of `orrery deploy` for live networks: they turn flags into files, and say where nodes
+ * read their secrets. Each target checks the flags before any key is made.
  */
-import { chownSync, copyFileSync, mkdirSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { chownSync, existsSync } from 'node:fs';
+import { join, posix, resolve } from 'node:path';
 import { publishedPorts } from '../../deploy/compose-network.ts';
 import { composeFiles } from '../../deploy/compose-target.ts';
-import { entryOf } from '../../deploy/image.ts';
+import { textOf } from '../../deploy/edited-files.ts';
+import type { Content } from '../../deploy/edited-files.ts';
+import { entryOf, imageDataFolder } from '../../deploy/image.ts';
 import { roleWithGaps } from '../../deploy/kubernetes-network.ts';
 import { kubernetesNetworkFiles, tooLargeForCluster } from '../../deploy/kubernetes-network-target.ts';
 import type { DeploymentFiles } from '../../deploy/kubernetes-target.ts';
-import { nodesOf } from '../../deploy/network-plan.ts';
+import { configurationFolder, nodesOf } from '../../deploy/network-plan.ts';
 import type { NetworkPlan } from '../../deploy/network-plan.ts';
 import { dataFolderOf, nodePlaces, systemdFiles } from '../../deploy/systemd-target.ts';
-import { keyFileOf, makeTokenFile, tokenFile } from '../../service/key-files.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { keepFileOutOfGit, keepPathsOutOfGit } from '../../platform/git-ignore.ts';
+import { namedProgram } from '../../scenario/programs.ts';
+import { summaryFile } from '../../service/data-summary.ts';
+import { keyFileOf, makeTokenFile, newToken, tokenFile } from '../../service/key-files.ts';
 import { nodeIdsOf } from '../../service/roster.ts';
 import { CommandRefused } from '../command-refused.ts';
 import type { DeployFlags } from '../surroundings.ts';
+import { isFromHub } from './deployment-data.ts';
+import type { DeploymentData } from './deployment-data.ts';
+import { contentOf } from './deployment-record.ts';
+import { imageContents } from './image-contents.ts';
+import type { ImagedScenario } from './image-contents.ts';
 
 export type PlanWithoutKeys = Omit<NetworkPlan, 'publicKeys'>;
 
 export interface NetworkTarget {
   files(publicKeys: NetworkPlan['publicKeys']): DeploymentFiles;
-  /**
-   * Copies the secrets of a folder to the places where nodes read them, and makes the other files that the
-   * target needs.
-   */
-  installKeys(keys: string): void;
+  /** Tarballs, the summary of the data, and copies of the token. */
+  readonly otherFiles: ReadonlyMap<string, Content>;
+  /** The file from which each node reads its key, where that is not in the folder `keys`. */
+  readonly keyCopies: ReadonlyMap<NodeId, string>;
+  readonly words: readonly string[];
+  /** Runs when the keys are saved, and before the files are written. */
+  prepareSecrets(): void;
 }
 
+type ContainerTarget = Pick<NetworkTarget, 'files' | 'prepareSecrets'>;
+
+/** A larger summary, as with a tokenizer, goes into the image, because a ConfigMap takes only 1 MiB. */
+const mountedSummaryBytesMax = 128 * 1024;
+
 /** The target that the flags name. */
-export function networkTarget(plan: PlanWithoutKeys, flags: DeployFlags): NetworkTarget {
-  if (flags.target === 'compose') return composeTarget(plan, flags);
-  return flags.target === 'kubernetes' ? kubernetesTarget(plan, flags) : systemdTarget(plan, flags);
+export function networkTarget(plan: PlanWithoutKeys, flags: DeployFlags, source: ImagedScenario): NetworkTarget {
+  const { loaded, data: { summary, items } } = source;
+  if (flags.target === 'systemd') return systemdTarget(plan, flags, source.data);
+  const { contents, files, words } = imageContents([source], flags);
+  const isInImage = summary !== undefined && summary.length > mountedSummaryBytesMax;
+  const brought = isInImage ? [{ name: summaryFile, target: `${imageDataFolder}/${summaryFile}` }] : [];
+  const inContainers: PlanWithoutKeys = {
+    ...plan,
+    contents: { ...contents, brought: [...contents.brought, ...brought] },
+    mountsSummary: summary !== undefined && !isInImage,
+    fetchingNodes: items.filter(isFromHub).flatMap(({ nodes }) => nodes),
+    hasProgram: namedProgram(loaded.scenario, loaded.registry) !== undefined,
+  };
+  const target = flags.target === 'compose' ? composeTarget(inContainers, flags, source) : kubernetesTarget(inContainers, flags);
+  return {
+    files: target.files,
+    otherFiles: summary === undefined ? files : new Map([...files, [summaryFile, summary]]),
+    keyCopies: new Map(),
+    words,
+    prepareSecrets() {
+      // The summary has the categories and the means of the data's columns.
+      if (summary !== undefined) keepFileOutOfGit(join(flags.out, summaryFile));
+      target.prepareSecrets();
+    },
+  };
 }
 
 /** The user "node" of the image, for deployments that root writes: no container runs as root. */
 const imageUser = 1_000;
 
-function composeTarget(plan: PlanWithoutKeys, { controlPort }: DeployFlags): NetworkTarget {
+function composeTarget(plan: PlanWithoutKeys, { controlPort, out }: DeployFlags, { data }: ImagedScenario): ContainerTarget {
+  const mounts = data.items.flatMap(({ name, kind, path, nodes }) => {
+    const target = posix.resolve(kind === 'model' ? configurationFolder : imageDataFolder, name);
+    return path === undefined ? [] : [{ source: path, target, nodes }];
+  });
   const user = `${process.getuid?.() || imageUser}:${process.getgid?.() || imageUser}`;
-  const target = { ...plan, user, firstControlPort: controlPort };
+  const target = { ...plan, user, mounts, firstControlPort: controlPort };
   const last = [...publishedPorts({ ...target, publicKeys: new Map() }).values()].at(-1) ?? 0;
   if (last > 65_535) throw new CommandRefused(`--control-port ${controlPort} leaves no port for the last client, which would have ${last}`);
   return {
     files: (publicKeys) => composeFiles({ ...target, publicKeys }),
-    installKeys(keys) {
+    prepareSecrets() {
+      const keys = join(out, 'keys');
       makeTokenFile(keys);
       // Containers see the files with their owner, and files of root are readable for root only.
       if (process.getuid?.() !== 0) return;
-      for (const file of [...nodeIdsOf(plan.nodes).map(keyFileOf), tokenFile]) chownSync(join(keys, file), imageUser, imageUser);
+      const secrets = [...nodeIdsOf(plan.nodes).map(keyFileOf), tokenFile].map((name) => join(keys, name));
+      for (const file of secrets.filter(existsSync)) chownSync(file, imageUser, imageUser);
     },
   };
 }
 
-function kubernetesTarget(plan: PlanWithoutKeys, { storage }: DeployFlags): NetworkTarget {
+function kubernetesTarget(plan: PlanWithoutKeys, { storage, out }: DeployFlags): ContainerTarget {
   if (!/^\d+[MGT]i$/u.test(storage)) throw new CommandRefused(`--storage ${storage} is not a quantity such as 1Gi`);
   const role = roleWithGaps(plan.nodes);
   if (role !== undefined) {
@@ -69,11 +115,13 @@ function kubernetesTarget(plan: PlanWithoutKeys, { storage }: DeployFlags): Netw
       if (why !== undefined) throw new CommandRefused(why);
       return files;
     },
-    installKeys: makeTokenFile,
+    prepareSecrets: () => makeTokenFile(join(out, 'keys')),
   };
 }
 
-function systemdTarget(plan: PlanWithoutKeys, { host, out, port: firstPort }: DeployFlags): NetworkTarget {
+function systemdTarget(
+  plan: PlanWithoutKeys, { host, out, port: firstPort }: DeployFlags, { summary, items }: DeploymentData,
+): NetworkTarget {
   const hosts = host.length === 0 ? ['127.0.0.1'] : host;
   const wrong = hosts.find((name) => !/^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/iu.test(name));
   if (wrong !== undefined) throw new CommandRefused(`--host ${wrong} is not a host name or an IPv4 address`);
@@ -85,18 +133,26 @@ function systemdTarget(plan: PlanWithoutKeys, { host, out, port: firstPort }: De
   const paths = { projectFolder: process.cwd(), wholeFolder: resolve(out), entry: entryOf(plan.isCheckout), node: process.execPath };
   const unwritable = Object.values(paths).find((path) => /\p{Cc}/u.test(path));
   if (unwritable !== undefined) throw new CommandRefused(`a unit cannot name ${JSON.stringify(unwritable)}: it has a control character`);
+  const machinesOf = (nodes: readonly NodeId[]): string[] => [...new Set(nodes.map((id) => places.get(id)!.host))];
+  const operated = machinesOf(nodesOf(plan.operated ?? [], plan.nodes));
+  const token = textOf(contentOf(join(out, 'keys', tokenFile)) ?? newToken());
+  const otherFiles = new Map<string, Content>(operated.map((machine) => [`${machine}/${tokenFile}`, token]));
+  if (summary !== undefined) {
+    for (const machine of machinesOf([...places.keys()])) otherFiles.set(`${machine}/${summaryFile}`, summary);
+  }
+  const ownData = items.filter(({ kind }) => kind === 'own').map(({ name }) => name);
+  const hasSharedUnit = hosts.some((machine) => existsSync(join(out, machine, 'orrery-node@.service')));
+  const renamed = 'The unit now has a name of its own. Disable the services of orrery-node@.service before you enable it.';
   return {
     files: (publicKeys) => systemdFiles({ ...plan, ...paths, hosts, firstPort, publicKeys }),
-    installKeys(keys) {
-      for (const [id, place] of places) {
-        const folder = join(out, dataFolderOf(id, place));
-        mkdirSync(folder, { recursive: true });
-        copyFileSync(join(keys, keyFileOf(id)), join(folder, 'identity.pem'));
-      }
-      for (const machine of new Set(nodesOf(plan.operated ?? [], plan.nodes).map((id) => places.get(id)!.host))) {
-        makeTokenFile(keys);
-        copyFileSync(join(keys, tokenFile), join(out, machine, tokenFile));
-      }
+    otherFiles,
+    keyCopies: new Map([...places].map(([id, place]) => [id, join(out, dataFolderOf(id, place), 'identity.pem')])),
+    words: hasSharedUnit ? [renamed] : [],
+    prepareSecrets() {
+      if (operated.length > 0) makeTokenFile(join(out, 'keys'), token);
+      for (const name of otherFiles.keys()) keepFileOutOfGit(join(out, name));
+      // The user copies these files here.
+      for (const machine of machinesOf([...places.keys()])) keepPathsOutOfGit(join(out, machine), ownData);
     },
   };
 }

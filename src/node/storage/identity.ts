@@ -5,7 +5,7 @@
  * explanation if the key file is missing although the node has run before, is readable by other users, or holds an unexpected key.
  */
 import { createPrivateKey, randomBytes } from 'node:crypto';
-import { closeSync, existsSync, fstatSync, fsyncSync, linkSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { secretBytes } from '../../crypto/identity.ts';
 import { ed25519Pure } from '../../crypto/ed25519.ts';
@@ -14,6 +14,7 @@ import { concatBytes, equalBytes, fromHex, toHex } from '../../kernel/bytes.ts';
 import { IdentityRefused } from './refused.ts';
 import { syncFolder } from './sync-folder.ts';
 import { orRefuseAs } from '../../platform/system-words.ts';
+import { createFile } from '../../platform/whole-file.ts';
 
 export const identityFileName = 'identity.pem';
 
@@ -99,19 +100,10 @@ function readPrivately(path: string): string {
   }
 }
 
-/** Writes a temporary file and links it into place, so the key file is never incomplete and never overwritten. */
+/** The key file is never incomplete and never overwritten. */
 function writeKey(folder: string, path: string, secret: Uint8Array): void {
   const key = createPrivateKey({ key: Buffer.from(concatBytes(secretHead, secret)), format: 'der', type: 'pkcs8' });
-  const unfinished = `${path}.unfinished`;
-  rmSync(unfinished, { force: true }); // left by a process that was killed at this point
-  const file = openSync(unfinished, 'wx', 0o600);
-  try {
-    writeSync(file, key.export({ format: 'pem', type: 'pkcs8' }) as string);
-    fsyncSync(file);
-    linkSync(unfinished, path);
-  } finally {
-    closeSync(file);
-    rmSync(unfinished, { force: true });
-  }
+  rmSync(`${path}.unfinished`, { force: true }); // The draft of an earlier version that was killed.
+  createFile(path, key.export({ format: 'pem', type: 'pkcs8' }), { mode: 0o600, flush: true });
   syncFolder(folder);
 }

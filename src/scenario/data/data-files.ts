@@ -53,7 +53,7 @@ export function shownDataFiles(scenario: ResolvedScenario, registry: Registry): 
 
 const isModel = (name: string): boolean => modelRequestOf(name) !== undefined;
 
-interface ReadOptions extends OpenOptions, Pick<DataPlaces, 'mounted'>, Pick<ModelPlaces, 'isForeign' | 'tell'> {
+interface ReadOptions extends OpenOptions, Pick<DataPlaces, 'mounted'>, Pick<ModelPlaces, 'isForeign' | 'isOffline' | 'tell'> {
   /** The deployed node that reads them. It may need fewer than all. */
   readonly node?: NodeId;
 }
@@ -67,7 +67,7 @@ export async function readDataFiles(
   registry: Registry,
   place: (path: KeyPath) => Pick<Problem, 'at' | 'path'>,
   folders: string | undefined,
-  { mounted, node, isForeign = false, tell, ...opening }: ReadOptions = {},
+  { mounted, node, isForeign = false, isOffline = false, tell, ...opening }: ReadOptions = {},
 ): Promise<DataFiles> {
   const files = new Map<string, Uint8Array>();
   const problems: Problem[] = [];
@@ -82,7 +82,7 @@ export async function readDataFiles(
     for (const name of names.filter(isModel)) {
       const { readModelFile } = await import('../language-models/model-data-file.ts');
       const bases = named === undefined ? [own] : [named, own];
-      const model = await readModelFile(name, ofNode === undefined, { bases, isForeign, tell, signal: opening.signal });
+      const model = await readModelFile(name, ofNode === undefined, { bases, isForeign, isOffline, tell, signal: opening.signal });
       if (typeof model === 'string') problems.push({ ...place([key]), message: model });
       else files.set(name, model);
     }

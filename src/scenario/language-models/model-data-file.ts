@@ -30,6 +30,8 @@ export interface ModelPlaces {
   readonly bases: readonly string[];
   /** Whether another machine sent the scenario. It then starts no download, and names no folder outside of those. */
   readonly isForeign?: boolean;
+  /** Whether a model of the hub is read only from the cache. */
+  readonly isOffline?: boolean;
   /** Is told the progress of downloads. */
   readonly tell?: ((line: string) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -40,7 +42,7 @@ const tinyFiles = new Map<string, Uint8Array>();
 
 /** The file that `modelFileName` names, or why there is none. */
 export async function readModelFile(name: string, attachesWeights: boolean, places: ModelPlaces): Promise<Uint8Array | string> {
-  const { bases, isForeign, tell, signal } = places;
+  const { bases, isForeign, isOffline, tell, signal } = places;
   const { model, precision } = present(modelRequestOf(name), 'the name of a model');
   if (isForeign === true && (isAbsolute(model) || model.split(/[/\\]/u).includes('..'))) {
     return `the model ${model} is outside of the scenario's folder: put it there, or name it on the hub and download it on this machine`;
@@ -48,7 +50,7 @@ export async function readModelFile(name: string, attachesWeights: boolean, plac
   try {
     const file = tinyFiles.get(name) ?? await packModel(model, precision, {
       base: bases.find((folder) => existsSync(resolve(folder, model))) ?? '',
-      environment: isForeign === true ? { ...process.env, HF_HUB_OFFLINE: '1' } : process.env,
+      environment: isForeign === true || isOffline === true ? { ...process.env, HF_HUB_OFFLINE: '1' } : process.env,
       ...(tell === undefined ? {} : { tell }),
       ...(signal === undefined ? {} : { signal }),
     }, attachesWeights);

@@ -20,7 +20,7 @@ const refused = (words: RegExp) => ({ exitCode: 2, stderr: expect.stringMatching
 it('makes folders that only their owner can read, and never replaces them', async () => {
   const { tunnel, at } = await initialised();
   const modes = ['server', 'client'].flatMap((end) => readdirSync(at(end)).map((file) => statSync(at(join(end, file))).mode & 0o777));
-  expect(modes).toEqual(Array.from({ length: 8 }, () => 0o600));
+  expect(modes).toEqual(Array.from({ length: 10 }, () => 0o600));
   expect((await loadEnd(at('server'), 'server')).routes.map(({ address }) => address))
     .toEqual(['websocket://127.0.0.1:8443/feed', 'h2://127.0.0.1:8444/feed']);
   const key = readFileSync(at('server/server.key'), 'utf8');
