@@ -11,6 +11,7 @@ import type { Content } from '../../deploy/edited-files.ts';
 import { objectName } from '../../deploy/kubernetes-target.ts';
 import { deploymentProblems } from '../../service/honoured.ts';
 import { nodeIdsOf } from '../../service/roster.ts';
+import { unappliedKeyNotes } from '../../service/unapplied-keys.ts';
 import { readText } from '../../scenario/load.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { problemText } from '../../scenario/problems.ts';
@@ -41,6 +42,7 @@ export async function deployNetwork(scenarios: readonly string[], flags: DeployF
   const loaded = await loadForDeployment(file!, flags, surroundings);
   const [unsafe] = deploymentProblems(loaded);
   if (unsafe !== undefined) throw new CommandRefused(problemText(unsafe));
+  for (const note of unappliedKeyNotes(loaded, 'deployment')) surroundings.terminal.words(note);
   const { scenario, registry } = loaded;
   const data = await findData(loaded, file!, flags, surroundings.terminal);
   const dataWords = dataWordsOf(data, loaded, flags);
