@@ -53,15 +53,20 @@ function rostersIn(folder: string, { files, hasUnrecordedFiles }: DeploymentReco
  */
 function guessedHistory(folder: string, rosters: readonly RosterFile[], held: ReadonlyMap<NodeId, string>): KeyHistory {
   const changedMs = (name: string): number => statSync(join(folder, name), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  const hasCopy = (node: NodeId, key: string): boolean =>
-    rosters.some(({ name }) => publicKeyIn(join(folder, dirname(name), node, 'data', 'identity.pem')) === key);
+  const copiedKey = (roster: string, node: NodeId): string | undefined =>
+    publicKeyIn(join(folder, dirname(roster), node, 'data', 'identity.pem'));
+  const hasCopy = (node: NodeId, key: string): boolean => rosters.some(({ name }) => copiedKey(name, node) === key);
   const unedited = rosters.filter(({ name }) => changedMs(name) <= changedMs('README.txt'));
   const isOutvoted = (node: NodeId, key: string): boolean =>
     rosters.some((roster) => !unedited.includes(roster) && (roster.keys.get(node) ?? key) !== key);
   const generated = unedited.flatMap(({ name, keys }) => [...keys]
     .filter(([node, key]) => key !== held.get(node))
     .filter(([node, key]) => name === 'roster.json' || hasCopy(node, key) || isOutvoted(node, key)));
-  return { written: [...held, ...generated].map(([, key]) => key), ofSites: {} };
+  // Where a site's key took the place of a generated one, only the node's copy may still have that.
+  const listed = new Set(rosters.flatMap(({ keys }) => [...keys.values()]));
+  const displaced = rosters.filter((roster) => !unedited.includes(roster)).flatMap(({ name, keys }) => [...keys.keys()]
+    .filter((node) => !held.has(node)).flatMap((node) => copiedKey(name, node) ?? []).filter((key) => !listed.has(key)));
+  return { written: [...held.values(), ...generated.map(([, key]) => key), ...displaced], ofSites: {} };
 }
 
 /** `copies` names the file from which each node reads its key, where that is not in `keys`. */
@@ -97,7 +102,9 @@ export function chooseKeys(
     words: keyWords(keys, nodes, [...made.keys()], { ofSites, listed, hasCopies: copies.size > 0 }),
     save() {
       saveKeyFiles(keys, made);
-      for (const [node, copy] of copies) installKey(join(keys, keyFileOf(node)), copy, node in ofSites);
+      for (const [node, copy] of copies) {
+        installKey(join(keys, keyFileOf(node)), copy, toHex(publicKeys.get(node)!), node in ofSites);
+      }
     },
   };
 }
@@ -111,17 +118,16 @@ function refuseUnlistedKeys(copies: ReadonlyMap<NodeId, string>, written: Readon
   }
 }
 
-function installKey(original: string, copy: string, isOfSite: boolean): void {
+function installKey(original: string, copy: string, wanted: string, isOfSite: boolean): void {
   mkdirSync(dirname(copy), { recursive: true });
   keepFolderOutOfGit(dirname(copy), nodeFileNames);
-  const found = contentOf(copy);
-  const isCopy = found !== undefined && publicKeyIn(copy) === publicKeyIn(original);
-  // Copying the machine's folder would put the unused key over the site's own.
-  if (isOfSite && isCopy) rmSync(copy);
-  if (isOfSite || isCopy) return;
+  const found = publicKeyIn(copy);
+  if (found === wanted) return;
   // `keys` may have been moved away by mistake, and this be the last copy of the former key.
-  if (found !== undefined) keepCopy(original, found, 0o600);
-  replaceFile(copy, readFileSync(original), { mode: 0o600, flush: true });
+  if (found !== undefined && found !== publicKeyIn(original)) keepCopy(original, readFileSync(copy), 0o600);
+  // Copying the machine's folder must not put an unused key over the site's own.
+  if (isOfSite) rmSync(copy, { force: true });
+  else replaceFile(copy, readFileSync(original), { mode: 0o600, flush: true });
 }
 
 function keyWords(

@@ -58,7 +58,8 @@ export function imageContents(scenarios: readonly ImagedScenario[], { out, inclu
     .filter((path) => python !== undefined && isFile(path) && isInProject(path)).slice(0, 1).map(listed);
   const tools = [...(python === undefined ? [] : ['python3-venv']), ...(packages.needsGit ? ['git'] : [])];
   const needsCertificates = tools.length > 0 || scenarios.some(({ data }) => data.items.some(isFromHub));
-  const withheld = [...new Set([...code.secrets, ...programs.flatMap(({ left }) => left)])]
+  const withheld = [...new Set([...code.secrets, ...programs.flatMap(({ left }) => left), ...wanted.flatMap(mentionedBy)])]
+    .filter((path) => !wanted.some((copied) => resolve(copied) === path) && basename(path) !== 'package.json')
     .filter((path) => !include.some((given) => isInside(resolve(given), path)));
   return {
     contents: {
@@ -112,6 +113,15 @@ function ownCode(modules: readonly string[]): { files: string[]; secrets: string
   return { files: [...files].filter((file) => !/[\\/]node_modules[\\/]/u.test(file)), secrets: [...secrets] };
 }
 
+/** The files whose names are strings in a source file, which may therefore read them. */
+function mentionedBy(file: string): string[] {
+  if (!isFile(file) || !(isModule(file) || file.endsWith('.py'))) return [];
+  const names = readFileSync(file, 'utf8').match(/(?<=['"`])[\w./-]{1,200}\.\w+(?=['"`])/gu) ?? [];
+  return names.filter((name) => !isModule(name))
+    .flatMap((name) => [resolve(dirname(file), name), resolve(name)])
+    .filter((path) => isInProject(path) && isFile(path));
+}
+
 /** The files behind `import '#name'` and behind `require('./name')` without an extension. */
 function resolvedBy(file: string, text: string): string[] {
   return [...text.matchAll(/\b(?:(?:from|import)\s*\(?\s*['"](?=#)|require\(\s*['"](?=[.#]))([^'"\n]+)/gu)].flatMap(([, name = '']) => {
@@ -126,7 +136,7 @@ function resolvedBy(file: string, text: string): string[] {
 interface ProgramCode {
   readonly folder: string;
   readonly paths: readonly string[];
-  /** Files that the command names, and that are not copied. */
+  /** Files that the program names, and that are not copied. */
   readonly left: readonly string[];
   readonly isPython: boolean;
 }
@@ -145,7 +155,8 @@ function programOf({ file, loaded, data }: ImagedScenario): ProgramCode[] {
   const isPython = /\bpython|\.py\b/iu.test(program.command) || scripts.some((path) => path.endsWith('.py'));
   const code = scripts.filter((path) => path.endsWith('.py') || !isSecret(basename(path)));
   const left = named.filter((path) => isInProject(path) && isFile(path) && !code.includes(path));
-  return [{ folder, paths: ownCode(code).files, left, isPython }];
+  const { files, secrets } = ownCode(code);
+  return [{ folder, paths: files, left: [...left, ...secrets], isPython }];
 }
 
 const LockFile = Schema.fromJsonString(Schema.Struct({

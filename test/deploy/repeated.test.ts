@@ -1,0 +1,154 @@
+/** A repeated deployment loses nothing of the user's, and git is offered no secret. */
+import { cpSync, utimesSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { rosterEntries } from '../../src/deploy/edited-files.ts';
+import { toHex } from '../../src/kernel/bytes.ts';
+import { openNodeFolder } from '../../src/node/storage/open-node-folder.ts';
+import { newKey } from '../../src/service/key-files.ts';
+import { outputOf, programOrSkip } from '../support/outside-programs.ts';
+import { filesUnder, Project } from './project.ts';
+
+const record = 'net/.orrery-deploy.json';
+
+async function expectRefusal(project: Project, command: string, words: string): Promise<void> {
+  const before = project.contents();
+  expect(await project.orrery(command)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(words) });
+  expect(project.contents()).toEqual(before);
+}
+
+const generatedIn = (project: Project): string[] =>
+  filesUnder(project.folder).filter((name) => name.startsWith('net/') && !/\/\.|\/keys\/|\.pem$/u.test(name));
+
+describe.each(['compose', 'kubernetes', 'systemd', 'kubernetes-job'])('--target %s', (target) => {
+  const command = `deploy small.yaml --target ${target} --out net`;
+
+  it('replaces no file of the user that has the name of one of its own', async () => {
+    const project = new Project();
+    await project.run(command);
+    for (const name of generatedIn(project).filter((path) => !path.endsWith('roster.json'))) {
+      project.remove('net');
+      project.write('net/keys/house.txt', 'mine');
+      project.write(name, 'mine: true\n');
+      await expectRefusal(project, command, `${name} was not written by orrery deploy`);
+    }
+  });
+
+  it('keeps edits, and refuses where it would have to change an edited file', async () => {
+    const project = new Project();
+    await project.run(command);
+    project.write('net/.gitignore', 'mine\n');
+    for (const name of generatedIn(project).filter((path) => !path.endsWith('.json'))) project.edit(name, /$/u, '\n# mine\n');
+    const edited = project.contents();
+    expect(await project.run(command)).toContain('Kept your edits in');
+    expect(project.contents()).toEqual(edited);
+    await expectRefusal(project, `${command} --memory 3Gi`, 'was edited, and this deployment changes it too');
+  });
+
+  it('keeps copies of what it replaces in a folder without a record', async () => {
+    const project = new Project();
+    await project.run(command);
+    project.remove(record);
+    project.edit('net/README.txt', /$/u, 'mine\n');
+    const before = Object.values(project.contents());
+    expect(await project.run(`${command} --set nodes.worker=3`)).toContain('repeat any edits of yours');
+    expect(Object.values(project.contents())).toEqual(expect.arrayContaining(before));
+    expect(await project.run(`${command} --set nodes.worker=4`)).not.toContain('repeat any edits');
+  });
+});
+
+it('merges settings and addresses, with comments', async () => {
+  const project = new Project();
+  const [settings, roster] = ['net/127.0.0.1/worker-00/node.yaml', 'net/127.0.0.1/roster.json'];
+  await project.deploy('systemd');
+  project.edit(settings, /announce:\n.*/u, 'announce: [/ip4/192.0.2.1/tcp/9] # our router');
+  project.edit(roster, '/ip4/127.0.0.1/tcp/4007', '/ip4/192.0.2.1/tcp/9');
+  for (const count of [3, 4]) await project.deploy('systemd', `--set nodes.worker=${count}`);
+  expect(parse(project.read(settings))).toMatchObject({ announce: ['/ip4/192.0.2.1/tcp/9'], set: ['nodes.worker=4'] });
+  expect(project.read(settings)).toContain('# our router');
+  expect(await project.load('worker-00')).toMatchObject({ self: { addresses: ['/ip4/192.0.2.1/tcp/9'] } });
+  await expectRefusal(project, 'deploy small.yaml --target systemd --out net --port 5001', 'has your own "announce"');
+});
+
+describe.each([
+  ['compose', ['net/roster.json']],
+  ['systemd --host a.test --host b.test', ['net/a.test/roster.json', 'net/b.test/roster.json']],
+])('the keys of --target %s', (target, rosters) => {
+  const keysOf = (project: Project, node: string): string[] =>
+    [...new Set(rosters.map((roster) => rosterEntries(project.read(roster))!.find(({ id }) => id === node)!.publicKey))];
+
+  it.each([[true, true], [true, false], [false, true], [false, false]])(
+    "keeps a site's own (with a record: %s; with the unused key: %s)",
+    async (hasRecord, hasUnusedKey) => {
+      const project = new Project();
+      await project.deploy(target);
+      const own = toHex(newKey().publicKey);
+      project.edit(rosters[0]!, keysOf(project, 'worker-01')[0]!, own);
+      utimesSync(project.path(rosters[0]!), new Date(), new Date(Date.now() + 60_000));
+      if (!hasRecord) project.remove(record);
+      if (!hasUnusedKey) project.remove('net/keys/worker-01.pem');
+      for (const count of [3, 1, 2]) await project.deploy(target, `--set nodes.worker=${count}`);
+      expect([keysOf(project, 'worker-01'), project.has('net/keys/worker-01.pem')]).toEqual([[own], hasUnusedKey]);
+      expect(project.has('net/a.test/worker-01/data/identity.pem')).toBe(false);
+      project.edit(rosters[0]!, /,\n.*worker-01.*/u, '');
+      await project.deploy(target);
+      expect(keysOf(project, 'worker-01')).not.toContain(own);
+    },
+  );
+
+  it.each([true, false])('replaces one that was removed from keys (with a record: %s)', async (hasRecord) => {
+    const project = new Project();
+    await project.deploy(target);
+    const [stolen] = keysOf(project, 'worker-01');
+    project.remove('net/keys/worker-01.pem');
+    if (!hasRecord) project.remove(record);
+    expect(await project.deploy(target)).toContain('other keys than before, which net/keys lacked: worker-01.');
+    expect(keysOf(project, 'worker-01')).not.toContain(stolen);
+  });
+});
+
+it("never destroys the only copy of a node's key", async () => {
+  const project = new Project();
+  const copy = 'net/127.0.0.1/worker-00/data/identity.pem';
+  await project.deploy('systemd');
+  const first = project.read(copy);
+  project.remove('net/keys');
+  await project.deploy('systemd');
+  expect(Object.values(project.contents())).toContain(first);
+  expect(project.read(copy)).toBe(project.read('net/keys/worker-00.pem'));
+  const { pem, publicKey } = newKey();
+  project.write(copy, pem);
+  await expectRefusal(project, 'deploy small.yaml --target systemd --out net', `the public key ${toHex(publicKey)}`);
+});
+
+it("chain init keeps the user's chain.yaml and .gitignore", async () => {
+  const project = new Project();
+  for (const name of ['keys/house.txt', 'chain.yaml', '.gitignore']) project.write(`chain/${name}`, 'mine');
+  await expectRefusal(project, 'chain init --validators 1', 'was not written by orrery chain init');
+  project.remove('chain/chain.yaml');
+  await project.run('chain init --validators 1');
+  expect(project.read('chain/.gitignore')).toBe('mine');
+});
+
+it("git is offered the user's files and the public ones, and no secret", async (context) => {
+  const git = programOrSkip(context, 'git');
+  const project = new Project();
+  const own = ['chain/.gitignore', 'chain/keys/house.txt', 'shared/notes.txt'];
+  for (const name of own) project.write(name, 'mine');
+  await project.run('chain init --validators 1 --account alice');
+  await project.run('deploy chain/chain.yaml --target systemd --out chain');
+  await project.run('tunnel init tunnel --target 127.0.0.1:9');
+  for (const folder of ['chain/127.0.0.1/validator-00/data', 'shared', 'peer']) {
+    const opened = openNodeFolder(project.path(folder));
+    opened.beginLife();
+    opened.close();
+    for (const name of ['vault', 'control.json']) project.write(`${folder}/${name}`, 'secret');
+  }
+  cpSync(project.path('chain/127.0.0.1'), project.path('moved'), { recursive: true });
+  const options = { cwd: project.folder, env: { HOME: project.folder } };
+  outputOf(git, ['init', '--quiet'], options);
+  const offered = outputOf(git, ['ls-files', '--others', '--exclude-standard'], options).trim().split('\n');
+  expect(offered).toEqual(expect.arrayContaining([...own, 'chain/genesis.json', 'moved/roster.json']));
+  const isPublic = /(?:\.gitignore|\.txt|\.service|(?:small|chain|node|scenario)\.yaml|(?:package|lock|genesis|roster|deploy)\.json)$/u;
+  expect(offered.filter((name) => !isPublic.test(name))).toEqual([]);
+});
