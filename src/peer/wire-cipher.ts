@@ -13,7 +13,7 @@ import { limits } from '../kernel/limits.ts';
 import { compatibleCipher } from '../protocols/handshake/compatible.ts';
 import type { CompatibleSession } from '../protocols/handshake/compatible.ts';
 import { idOf } from '../protocols/handshake/identity.ts';
-import { errorCodes, lineOf, logLinesMax } from '../protocols/requests/messages.ts';
+import { errorCodes, lineOf, logLinesMax, minersMax, ownMiner } from '../protocols/requests/messages.ts';
 import { closeCodes } from '../protocols/sessions/messages.ts';
 import { base64, bytesOf, countOf, objectOf, parseObject, reasonOf, textOf, zeroTime } from './wire-json.ts';
 import type { JsonObject } from './wire-json.ts';
@@ -23,22 +23,25 @@ type Asked = { readonly uuid: string; readonly id: string; readonly kind: string
 
 type JsonSession = CompatibleSession & {
   readonly asked?: readonly Asked[];
-  /** The ids of the latest messages, which reveal duplicates; with `sentAt` for a ping, whose pong must name the id. */
-  readonly heard?: readonly (readonly [id: string, sentAt: number | null])[];
+  /**
+   * The ids of the latest messages, which reveal duplicates; with `sentAt` for a ping, whose pong must name the id,
+   * and `isSwitch` for a start or stop.
+   */
+  readonly heard?: readonly (readonly [id: string, sentAt: number | null, isSwitch: boolean])[];
+  /** The miner that the peer last started, or listed alone. That network's workers choose the names. */
+  readonly miner?: string;
 };
 
 const [rememberedMax, idLengthMax] = [256, 64];
 /** Leaves room in a frame for nonce, tag and the session's name. */
 const jsonBytesMax = limits.frameBytesMax - 1_024;
 const ownType = 'orrery';
-/** The one job of a peer, where that network has miners. */
-const minerName = 'training';
 
 interface Translation {
   readonly kind: string;
   readonly type: string;
   readonly is?: 'request' | 'reply';
-  readonly write: (message: Message, nodeId: string) => JsonObject;
+  readonly write: (message: Message, session: JsonSession) => JsonObject;
   readonly read: (payload: JsonObject, asked?: Asked) => ValueMap;
 }
 
@@ -46,6 +49,16 @@ const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? v
 const codeOf = (value: unknown, codes: Readonly<Record<string, number>>): number | undefined =>
   Object.values(codes).find((code) => code === value);
 const readNumber = ({ sentAt }: JsonObject): ValueMap => ({ number: countOf(sentAt) });
+const readMiner = (name: unknown): ValueMap => (textOf(name) === '' ? {} : { miner: lineOf(textOf(name)) });
+const writeMiner = ({ miner }: Message, session: JsonSession): JsonObject =>
+  ({ minerName: miner ?? session.miner ?? ownMiner });
+const namesOf = (miners: unknown): string[] =>
+  listOf(miners).slice(0, minersMax).map((miner) => lineOf(textOf(objectOf(miner)['name'])));
+
+/** Later versions of go-p2p number their errors from 0. */
+const laterErrors = ['unknown', 'notFound', 'failed', 'failed', 'failed', 'invalid', 'unauthorized'] as const;
+const errorCodeOf = (code: unknown): number =>
+  codeOf(code, errorCodes) ?? errorCodes[laterErrors[countOf(code)] ?? 'unknown'];
 
 const translations: readonly Translation[] = [
   { kind: 'SessionPing', type: 'ping', write: ({ number }) => ({ sentAt: number }), read: readNumber },
@@ -58,9 +71,13 @@ const translations: readonly Translation[] = [
   { kind: 'GetStats', type: 'get_stats', is: 'request', write: () => ({}), read: () => ({}) },
   {
     kind: 'Stats', type: 'stats', is: 'reply',
-    write: ({ uptimeSeconds: uptime, state, rounds, samples, loss }, nodeId) =>
-      ({ nodeId, nodeName: nodeId, miners: [], uptime, state, rounds, samples, loss }),
+    write({ uptimeSeconds: uptime, state, rounds, samples, loss }, { ownKey }) {
+      const miner = { name: ownMiner, type: ownMiner, running: state === 'started', hashrate: 0, shares: rounds, uptime };
+      const nodeId = idOf(ownKey);
+      return { nodeId, nodeName: nodeId, miners: state === 'stopped' ? [] : [miner], uptime, state, rounds, samples, loss };
+    },
     read: ({ miners, uptime, state, rounds, samples, loss }) => ({
+      ...(state === undefined && { miners: namesOf(miners) }),
       state: textOf(state) || (listOf(miners).length > 0 ? 'started' : 'stopped'),
       uptimeSeconds: countOf(uptime), rounds: countOf(rounds), samples: countOf(samples),
       loss: Number.isFinite(loss) ? loss as number : null,
@@ -68,19 +85,25 @@ const translations: readonly Translation[] = [
   },
   {
     kind: 'GetLogs', type: 'get_logs', is: 'request',
-    write: ({ lines }) => ({ minerName, lines }),
-    read: ({ lines }) => ({ lines: Math.min(countOf(lines) || logLinesMax, logLinesMax) }),
+    write: (message, session) => ({ ...writeMiner(message, session), lines: message['lines'] }),
+    read: ({ minerName, lines }) => ({ ...readMiner(minerName), lines: Math.min(countOf(lines) || logLinesMax, logLinesMax) }),
   },
   {
     kind: 'Logs', type: 'logs', is: 'reply',
-    write: ({ lines }) => ({ minerName, lines, hasMore: false }),
+    write: ({ lines }) => ({ minerName: ownMiner, lines, hasMore: false }),
     read: ({ lines }) => ({ lines: listOf(lines).slice(-logLinesMax).map((line) => lineOf(textOf(line))) }),
   },
-  { kind: 'StartWork', type: 'start_miner', is: 'request', write: () => ({ minerType: minerName }), read: () => ({}) },
-  { kind: 'StopWork', type: 'stop_miner', is: 'request', write: () => ({ minerName }), read: () => ({}) },
+  {
+    kind: 'StartWork', type: 'start_miner', is: 'request',
+    // A worker needs a configuration or a profile, and prefers the configuration.
+    write: ({ miner: minerType = ownMiner, profile, config }) =>
+      (profile === undefined ? { minerType, config: parseObject(textOf(config)) } : { minerType, profileId: profile }),
+    read: ({ minerType }) => readMiner(minerType),
+  },
+  { kind: 'StopWork', type: 'stop_miner', is: 'request', write: writeMiner, read: ({ minerName }) => readMiner(minerName) },
   {
     kind: 'WorkAck', type: 'miner_ack', is: 'reply',
-    write: ({ state }) => ({ success: true, minerName, state }),
+    write: ({ state }) => ({ success: true, minerName: ownMiner, state }),
     read({ success, error, state }, asked): ValueMap {
       if (success !== true) return { kind: 'RequestError', code: errorCodes.failed, reason: lineOf(textOf(error)) };
       return { state: textOf(state) || (asked?.kind === 'StartWork' ? 'started' : 'stopped') };
@@ -89,7 +112,7 @@ const translations: readonly Translation[] = [
   {
     kind: 'RequestError', type: 'error', is: 'reply',
     write: ({ code, reason }) => ({ code, message: reason }),
-    read: ({ code, message }) => ({ code: codeOf(code, errorCodes) ?? errorCodes.unknown, reason: lineOf(textOf(message)) }),
+    read: ({ code, message }) => ({ code: errorCodeOf(code), reason: lineOf(textOf(message)) }),
   },
 ];
 
@@ -100,6 +123,22 @@ const uuidOf = (random: Uint8Array): string => toHex(random).replace(/^(.{8})(.{
 
 function replyToOf({ heard }: JsonSession, message: Message): unknown {
   return message.kind === 'SessionPong' ? heard?.findLast(([, sentAt]) => sentAt === message['number'])?.[0] : message['replyTo'];
+}
+
+/** A start or stop that fails is acknowledged without success, and is no `error`. */
+function contentOf(state: JsonSession, { type, write }: Translation, message: Message): JsonObject {
+  const isFailedSwitch = type === 'error' && message['code'] === errorCodes.failed
+    && state.heard?.some(([id, , isSwitch]) => isSwitch && id === message['replyTo']);
+  if (isFailedSwitch) return { type: 'miner_ack', payload: { success: false, error: message['reason'] } };
+  return { type, payload: write(message, state) };
+}
+
+/** The miner that requests without a name mean after this message; empty if the message does not change it. */
+function minerNamedBy({ asked }: JsonSession, { type, payload, replyTo }: JsonObject): string {
+  const { miners, success, minerName, name } = objectOf(payload);
+  if (type === 'stats' && listOf(miners).length === 1) return namesOf(miners)[0]!;
+  const hasStarted = success === true && asked?.some(({ uuid, kind }) => uuid === replyTo && kind === 'StartWork');
+  return hasStarted ? lineOf(textOf(minerName ?? name)) : '';
 }
 
 function plaintextOf(state: JsonSession, { id, type, payload, replyTo }: JsonObject): Uint8Array {
@@ -119,7 +158,7 @@ export const jsonCipher: SessionCipher<JsonSession> = {
     const translation = translations.find(({ kind }) => kind === message.kind);
     const content = translation === undefined
       ? { type: ownType, payload: base64(plaintext) }
-      : { type: translation.type, payload: translation.write(message, from), replyTo: replyToOf(state, message) };
+      : { ...contentOf(state, translation, message), replyTo: replyToOf(state, message) };
     const body = JSON.stringify({ id: uuid, from, to: idOf(state.peerKey), ts: zeroTime, ...content });
     const json = new TextEncoder().encode(JSON.stringify({ body }));
     if (json.length > jsonBytesMax) throw new ActRefused('tooLarge');
@@ -134,7 +173,9 @@ export const jsonCipher: SessionCipher<JsonSession> = {
     if (id === '' || id.length > idLengthMax) throw new ActRefused('malformed');
     if (state.heard?.some(([known]) => known === id) === true) throw new ActRefused('replayed');
     const sentAt = message['type'] === 'ping' ? countOf(objectOf(message['payload'])['sentAt']) : null;
-    const heard = remember(state.heard, [id, sentAt] as const);
-    return { state: { ...(opened.state as JsonSession), heard }, plaintext: plaintextOf(state, message) };
+    const isSwitch = message['type'] === 'start_miner' || message['type'] === 'stop_miner';
+    const heard = remember(state.heard, [id, sentAt, isSwitch] as const);
+    const miner = minerNamedBy(state, message) || (state.miner ?? ownMiner);
+    return { state: { ...(opened.state as JsonSession), heard, miner }, plaintext: plaintextOf(state, message) };
   },
 };

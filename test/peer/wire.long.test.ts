@@ -43,8 +43,15 @@ it('answers the handshake, pings and requests of such a node, each once', async 
   expect(await ask('ping', { sentAt: 2 }, 'pong')).toMatchObject({ sentAt: 2 });
   expect(await ask('stop_miner', { minerName: 'training' }, 'error')).toMatchObject({ code: 1002 });
   await peer.ask('work authorize rig');
-  for (const type of ['stop_miner', 'start_miner']) expect(await ask(type, {}, 'miner_ack')).toMatchObject({ success: true });
-  expect(await ask('get_stats', null, 'stats')).toMatchObject({ nodeId: peer.fingerprint.replaceAll(' ', ''), miners: [] });
+  expect(await ask('stop_miner', { minerName: 'training' }, 'miner_ack')).toMatchObject({ success: true });
+  expect(await ask('start_miner', { minerType: 'xmrig', config: {} }, 'miner_ack')).toMatchObject({ success: false });
+  expect(await ask('get_stats', null, 'stats')).toMatchObject({ miners: [] });
+  expect(await ask('start_miner', { minerType: 'training', config: {} }, 'miner_ack')).toMatchObject({ success: true });
+  expect(await ask('stop_miner', { minerName: 'other' }, 'miner_ack'))
+    .toEqual({ success: false, error: expect.stringContaining('miner not found: other') });
+  expect(await ask('get_logs', { minerName: 'other' }, 'error')).toMatchObject({ code: 1004 });
+  const running = { name: 'training', type: 'training' };
+  expect(await ask('get_stats', null, 'stats')).toMatchObject({ nodeId: peer.fingerprint.replaceAll(' ', ''), miners: [running] });
   expect(await ask('get_logs', { lines: 1_000 }, 'logs')).toMatchObject({ lines: expect.arrayContaining([expect.any(String)]) });
   node.send('disconnect', { code: 1004, reason: 'server shutdown' });
   await eventually(() => peer.ask('list')).toMatchObject({ peers: [{ status: 'offline' }], refused: { replayed: 1, unknownKind: 1 } });
@@ -66,6 +73,35 @@ it('dials such a node, and matches its replies', async () => {
   expect((await node.receive('disconnect')).payload).toMatchObject({ code: expect.any(Number) });
 });
 
+it('pings such a node, and controls its miners by their names', async () => {
+  const [peer, node] = [await compatiblePeer(), new ForeignNode()];
+  await peer.ask('key-exchange start --peer rig', await serve(node));
+  const exchange = async (words: string, answerType: string, answer: unknown) => {
+    const ended = peer.run(words);
+    const { id, payload } = await node.receive('get_stats', 'get_logs', 'start_miner', 'stop_miner');
+    node.send(answerType, answer, { replyTo: id });
+    return { payload, ...await ended };
+  };
+  const statistics = { miners: [{ name: 'old' }], uptime: 1 };
+  expect((await exchange('ping rig', 'stats', statistics)).stdout).toMatch(/^state: started\nlatencyMs: [\d.]+\n$/u);
+  expect((await exchange('work stats --json', 'stats', statistics)).stdout).toContain('"miners":["old"]');
+  expect((await exchange('dataset distribute rig', 'stats', statistics)).stderr).toContain('go-p2p node, which cannot train');
+  expect((await exchange('work logs rig', 'logs', { lines: null })).payload).toEqual({ minerName: 'old', lines: 50 });
+  for (const [words, payload] of Object.entries({
+    'start rig': { minerType: 'training', config: {} },
+    'start rig --miner xmrig --profile night': { minerType: 'xmrig', profileId: 'night' },
+    'start rig --config {"threads":2}': { minerType: 'training', config: { threads: 2 } },
+    'stop rig': { minerName: 'new' },
+    'stop rig --miner old': { minerName: 'old' },
+  })) {
+    const ended = await exchange(`work ${words}`, 'miner_ack', { success: true, minerName: 'new' });
+    expect([ended.exitCode, ended.payload]).toEqual([0, payload]);
+  }
+  expect((await exchange('work logs rig', 'error', { code: 6, message: 'no' })).stderr).toContain('error 1002');
+  expect((await peer.run('work start rig --config {')).stderr).toContain('JSON object');
+  expect((await peer.run('work stop --miner old')).stderr).toContain('applies only to a peer of go-p2p');
+});
+
 it('refuses in that format, and understands a refusal', async () => {
   const peer = await livePeer();
   expect(await (await call(peer)).greet()).toEqual({ accepted: false, reason: 'otherHandshake' });
@@ -85,6 +121,8 @@ it('lets two of its own peers chat, exchange keys again, and train', async () =>
   await alice.ask('dataset distribute bob');
   await alice.ask('training start --rounds 2');
   await eventually(() => alice.ask('training status')).toMatchObject({ phase: 'finished', workers: ['bob'] });
+  const gradient = JSON.stringify(Array.from({ length: 7_850 }, () => 0));
+  expect(await bob.ask('gradient submit --gradient', gradient)).toEqual({ round: 3 });
   const { chat } = await alice.ask<{ chat: string }>('chat start bob');
   for (const text of ['in the first session', 'in the second']) {
     await alice.ask('chat send', chat, text);

@@ -79,7 +79,7 @@ export class WorkNetwork {
     const wakes = new Set<number>();
     const methods: Partial<Node> = {
       self, incarnation: (this.#serial += 1), key: contactOf(self).key, state: part.initial({ config: {} } as StartInput),
-      arrivedIn: session, contacts, isConnected,
+      arrivedIn: session, contacts, isConnected, encryption: { handshake: 'hardened', mode: 'ratchet' },
       contact: (peer) => contacts().find(({ name }) => name === peer),
       contactByKey: (wanted) => contacts().find(({ key }) => key === wanted),
       session: (peer) => (isConnected(peer) ? session : undefined),

@@ -7,6 +7,8 @@
 export type Flag = readonly [usage: string, about: string, choices?: readonly string[]];
 export type Verb = readonly [operation: string, usage: string, about: string, exampleWords?: string, flags?: readonly Flag[]];
 
+const miner: Flag = ['--miner <name>', 'the miner of a go-p2p node'];
+
 export const areas: readonly (readonly [area: string, about: string, verbs: readonly Verb[]])[] = [
   ['', '', [
     ['node.status', 'status', "show this peer's invitation and fingerprint", '', [['--after <n>', 'wait for a change after this version']]],
@@ -93,10 +95,14 @@ export const areas: readonly (readonly [area: string, about: string, verbs: read
       ['--no-allowed', 'withdraw the permission'],
     ]],
     ['work.status', 'status', "show this node's work, bundles and log"],
-    ['work.start', 'start [peer]', 'let a peer, or this node, take work', 'bob'],
-    ['work.stop', 'stop [peer]', 'make a peer, or this node, refuse work', 'bob'],
+    ['work.start', 'start [peer]', 'let a peer, or this node, take work', 'bob', [
+      ['--miner <type>', 'the type of miner that a go-p2p node starts'],
+      ['--profile <id>', 'a profile that it has stored'],
+      ['--config <text>', "the miner's configuration as a JSON object, instead of a profile"],
+    ]],
+    ['work.stop', 'stop [peer]', 'make a peer, or this node, refuse work', 'bob', [miner]],
     ['work.pause', 'pause <peer>', 'pause the work of a peer', 'bob --seconds 60', [['--seconds <n>', 'length of the pause']]],
-    ['work.logs', 'logs <peer>', "show the end of a peer's log", 'bob', [['--lines <n>', 'number of lines']]],
+    ['work.logs', 'logs <peer>', "show the end of a peer's log", 'bob', [['--lines <n>', 'number of lines'], miner]],
     ['work.stats', 'stats [peers...]', 'ask many peers for their statistics at once'],
     ['work.note', 'note <peer> <text>', "add a line to a peer's log", 'bob thanks'],
   ]],

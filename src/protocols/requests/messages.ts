@@ -33,28 +33,53 @@ export const statisticsFields = {
 
 const Id = Schema.String.check(Schema.isPattern(/^[\w.-]{1,64}$/u));
 
+/** A go-p2p node runs miners. To that network, a peer of Orrery has one, with this name and type. */
+export const ownMiner = 'training';
+export const minersMax = 32;
+/** The names of the running miners. Only a go-p2p node gives them. */
+export const minersField = { miners: Schema.optionalKey(Schema.Array(Line).check(Schema.isMaxLength(minersMax))) };
+
+function isJsonObject(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return text.trimStart().startsWith('{');
+  } catch {
+    return false;
+  }
+}
+
+export const MinerConfig = Schema.String.check(
+  Schema.isMaxLength(8_192),
+  Schema.makeFilter(isJsonObject, { expected: 'the text of a JSON object' }),
+);
+
+const miner = Schema.optionalKey(Line);
+
 const requestFields = {
   GetStats: {},
-  GetLogs: { lines: between(1, logLinesMax) },
-  StartWork: {},
-  StopWork: {},
+  GetLogs: { lines: between(1, logLinesMax), miner },
+  StartWork: { miner, profile: Schema.optionalKey(Line), config: Schema.optionalKey(MinerConfig) },
+  StopWork: { miner },
   /** `bundle` is a STIM container, and `root` the Merkle root of its files. */
   Deploy: { bundle: BlobRefSchema, root: DigestSchema },
   /** A UEPS packet. One with the intent `compute` names the digest of `weights` in its payload. */
   Packet: { packet: Schema.Uint8Array, weights: Schema.NullOr(BlobRefSchema) },
+  /** From a worker to its coordinator. `shard` is the digest of the worker's shard, and so names the data set. */
+  SubmitUpdate: { update: BlobRefSchema, shard: DigestSchema, samples: between(1, 0xffff_ffff) },
 } as const;
 
 const replyFields = {
-  Stats: statisticsFields,
+  Stats: { ...statisticsFields, ...minersField },
   Logs: { lines: Schema.Array(Line).check(Schema.isMaxLength(logLinesMax)) },
   WorkAck: { state: WorkState },
   DeployAck: { root: DigestSchema },
   Gradient: { update: BlobRefSchema },
+  UpdateApplied: { round: CountSchema },
   RequestError: { code: between(errorCodes.unknown, errorCodes.timeout), reason: Line },
 } as const;
 
 type Bodies<Table extends Record<string, Schema.Struct.Fields>> = {
-  [Kind in keyof Table]: { readonly kind: Kind } & { readonly [Field in keyof Table[Kind]]: Table[Kind][Field]['Type'] };
+  [Kind in keyof Table]: { readonly kind: Kind } & Schema.Struct<Table[Kind]>['Type'];
 }[keyof Table];
 
 export type RequestBody = Bodies<typeof requestFields>;

@@ -226,3 +226,39 @@ test.each<[keyof typeof invariants, ...[string, ValueMap][]]>([
   const outcomes = seen.map(([kind, data], index) => invariants[name].observe(state, observed(index, 'a', kind, data)).holds);
   expect(outcomes.indexOf(false)).toBe(seen.length - 1);
 });
+
+test("a worker's gradient changes the model as the coordinator's own does", () => {
+  const [byWorker, byCoordinator] = ['bob', 'ann'].map((name) => {
+    const network = started(['bob'], 2);
+    network.run(5);
+    const before = weightsOf(network);
+    expect(network.ask(name, 'gradient.submit', { gradient: [1, 1, 1, 1, 1, 1] })).toEqual({ round: 3 });
+    expect(weightsOf(network)).toEqual(before.map((weight) => expect.closeTo(weight - 0.5, 4)));
+    return weightsOf(network);
+  });
+  expect(byWorker).toEqual(byCoordinator);
+});
+
+test('a coordinator takes one sound gradient a round from each current worker, with at most the weight of its shard', () => {
+  const network = started(['bob', 'cy'], 1_000);
+  const submit = (more = {}) => network.begin('bob', 'gradient.submit', { gradient: [1, 1, 1, 1, 1, 1], ...more });
+  network.run(1);
+  const [first, second] = [submit(), submit()];
+  expect(second).toThrow('a gradient of this node already waits');
+  const { round } = first();
+  expect(statusAfter(network, 0).curve.at(-1)).toMatchObject({ round, updates: 4 });
+  expect(submit({ samples: 80 })).toThrow("the size of this node's shard");
+  network.ask('ann', 'training.stop');
+  const kept = weightsOf(network);
+  expect(submit()).toThrow('its training is stopped');
+  const update = network.blobs.write(bytesOfFloats(new Float32Array(6).fill(Number.NaN)));
+  network.alter = (message) => (message.kind === 'SubmitUpdate' ? { ...message, update } : message);
+  expect(submit()).toThrow('the update is refused');
+  for (const [peer, reason] of [['bob', 'has been replaced'], ['cy', 'is not a worker of its training']] as const) {
+    network.ask('ann', 'dataset.distribute', { csv: network.blobs.write(table), label: 'pet', peers: [peer] });
+    expect(submit()).toThrow(reason);
+  }
+  expect(weightsOf(network)).toEqual(kept);
+  network.kill('ann');
+  expect(submit()).toThrow('the coordinator ann: it cannot be reached');
+});

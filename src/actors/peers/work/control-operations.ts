@@ -4,7 +4,9 @@ import { encode } from '../../../kernel/codec.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { OpenedBundle } from '../../../protocols/bundles/acts.ts';
 import { between, CountSchema, DigestSchema } from '../../../protocols/define.ts';
-import { BundleName, Line, logLinesMax, statisticsFields, WorkState } from '../../../protocols/requests/messages.ts';
+import {
+  BundleName, errorCodes, Line, logLinesMax, MinerConfig, minersField, statisticsFields, WorkState,
+} from '../../../protocols/requests/messages.ts';
 import type { ReplyBody } from '../../../protocols/requests/messages.ts';
 import type { PacketSource } from '../../../protocols/ueps/acts.ts';
 import { intents } from '../../../protocols/ueps/dispatcher.ts';
@@ -21,16 +23,25 @@ import { observeAuthorized, PauseSeconds, statisticsOf, switchWork } from './wor
 
 const authorizedMax = 64;
 
-const relayed = continuation('relayed', (node, { id, key, isPing }: { id: string; key: string; isPing: boolean }, reply: ReplyBody) => {
-  if (isError(reply)) return node.decline(id, errorWords(nameOf(node, key), reply));
+type Relay = { readonly id: string; readonly key: string; readonly kind: Question['kind']; readonly isPing: boolean };
+
+const speaksGoP2p = (node: WorkNode): boolean => node.encryption.handshake === 'compatible';
+
+const relayed = continuation('relayed', (node, { id, key, kind, isPing }: Relay, reply: ReplyBody) => {
+  if (isError(reply)) {
+    const mayBeIgnored = reply.code === errorCodes.timeout && speaksGoP2p(node) && ['Packet', 'Deploy'].includes(kind);
+    const hint = mayBeIgnored ? '; a go-p2p node ignores pauses, notes, bundles and UEPS packets' : '';
+    return node.decline(id, errorWords(nameOf(node, key), reply) + hint);
+  }
+  if (isPing && 'state' in reply) return node.answer(id, { state: reply.state, latencyMs: ratingOf(node, key).latencyMs });
   const { kind: _kind, ...result } = reply;
-  node.answer(id, isPing ? { ...result, latencyMs: ratingOf(node, key).latencyMs } : result);
+  node.answer(id, result);
 });
 
 /** Answers an operation with a peer's reply. */
 function relay(node: WorkNode, id: string, peer: PeerName, question: Question, isPing = false): void {
   const key = keyOf(node, id, peer);
-  if (key !== undefined) request(node, key, question, relayed({ id, key, isPing }));
+  if (key !== undefined) request(node, key, question, relayed({ id, key, kind: question.kind, isPing }));
 }
 
 const packet = (intent: Intent, payload: Value, header: Pick<PacketSource, 'generation' | 'threatScore'> = {}): Question =>
@@ -38,16 +49,18 @@ const packet = (intent: Intent, payload: Value, header: Pick<PacketSource, 'gene
 
 const authorizedNames = (node: WorkNode): string[] => node.state.authorized.map((key) => nameOf(node, key)).sort();
 
-const switchOperation = (name: string, state: 'started' | 'stopped', about: string): WorkOperation => operation({
-  name,
-  about,
-  input: { peer: optional(Name, 'The name of a peer. Default: this node.') },
-  result: { state: WorkState },
-  run(node, { peer }, id) {
-    if (peer === undefined) switchWork(node, state, 'the owner', answered({ id, result: { state } }));
-    else relay(node, id, peer, { kind: state === 'started' ? 'StartWork' : 'StopWork' });
-  },
-});
+const optionalPeer = optional(Name, 'The name of a peer. Default: this node.');
+const minerName = optional(Line, 'The miner of a go-p2p node. Default: the one last started or listed alone.');
+
+function switchAt(node: WorkNode, id: string, peer: PeerName | undefined, question: Question): void {
+  const option = ['miner', 'profile', 'config'].find((name) => name in question);
+  if (option !== undefined && (peer === undefined || !speaksGoP2p(node))) {
+    return node.decline(id, `\`${option}\` applies only to a peer of go-p2p, with the handshake \`compatible\``);
+  }
+  const state = question.kind === 'StartWork' ? 'started' : 'stopped';
+  if (peer === undefined) switchWork(node, state, 'the owner', answered({ id, result: { state } }));
+  else relay(node, id, peer, question);
+}
 
 const listed = continuation('listed', (node, { id, keys }: { id: string; keys: readonly string[] }, replies: readonly ReplyBody[]) => {
   const rows = replies.map(({ kind: _kind, ...fields }, place) => ({ peer: nameOf(node, keys[place]!), ...fields }));
@@ -87,8 +100,28 @@ const workOperations = [
       node.answer(id, { ...statisticsOf(node), authorized: authorizedNames(node), bundles, log: node.state.log });
     },
   }),
-  switchOperation('work.start', 'started', 'Makes a worker accept rounds again.'),
-  switchOperation('work.stop', 'stopped', 'Makes a worker refuse rounds until it is started, also after a restart.'),
+  operation({
+    name: 'work.start',
+    about: 'Makes a worker accept rounds again.',
+    input: {
+      peer: optionalPeer,
+      miner: optional(Line, 'The type of miner that a go-p2p node starts. Default: training.'),
+      profile: optional(Line, 'The id of a profile that the go-p2p node has stored.'),
+      config: optional(MinerConfig, "The miner's configuration, instead of a profile. Journals keep it. Default: {}."),
+    },
+    result: { state: WorkState },
+    run(node, { peer, ...options }, id) {
+      if ('profile' in options && 'config' in options) node.decline(id, 'give either `profile` or `config`');
+      else switchAt(node, id, peer, { kind: 'StartWork', ...options });
+    },
+  }),
+  operation({
+    name: 'work.stop',
+    about: 'Makes a worker refuse rounds until it is started, also after a restart.',
+    input: { peer: optionalPeer, miner: minerName },
+    result: { state: WorkState },
+    run: (node, { peer, ...options }, id) => switchAt(node, id, peer, { kind: 'StopWork', ...options }),
+  }),
   operation({
     name: 'work.pause',
     about: 'Makes a worker refuse rounds for a time.',
@@ -106,16 +139,20 @@ const workOperations = [
   operation({
     name: 'work.logs',
     about: 'Reads the end of the work log of a peer.',
-    input: { peer: Peer, lines: optional(between(1, logLinesMax), `How many lines. Default: ${logLinesMax}.`) },
+    input: {
+      peer: Peer,
+      lines: optional(between(1, logLinesMax), `How many lines. Default: ${logLinesMax}.`),
+      miner: minerName,
+    },
     result: { lines: Schema.Array(Schema.String) },
-    run: (node, { peer, lines = logLinesMax }, id) => relay(node, id, peer, { kind: 'GetLogs', lines }),
+    run: (node, { peer, ...options }, id) => relay(node, id, peer, { kind: 'GetLogs', lines: logLinesMax, ...options }),
   }),
   operation({
     name: 'work.stats',
     about: 'Asks many peers at once for their statistics.',
     input: { peers: optional(Peers, `The peers to ask. Default: the nearest ${surveyedMax}.`) },
     result: {
-      peers: Schema.Array(Schema.Struct({ peer: Name, ...statisticsFields })),
+      peers: Schema.Array(Schema.Struct({ peer: Name, ...statisticsFields, ...minersField })),
       errors: Schema.Array(Schema.Struct({ peer: Name, code: CountSchema, reason: Schema.String })),
     },
     run(node, { peers }, id) {
@@ -130,14 +167,18 @@ const ratingFields = { score: CountSchema, latencyMs: Schema.NullOr(Schema.Finit
 const ratingOperations = [
   operation({
     name: 'peers.ping',
-    about: 'Measures the round trip to a worker with a UEPS packet.',
+    about: 'Measures the round trip to a worker.',
     input: {
       peer: Peer,
       generation: optional(Schema.Literals([1, 2]), 'The format of the packet. Default: 2.'),
       threatScore: optional(between(0, 0xffff), 'The peer drops a packet with more than 50000. Default: 0.'),
     },
     result: { state: WorkState, latencyMs: Schema.Finite },
-    run: (node, { peer, ...header }, id) => relay(node, id, peer, packet('handshake', null, header), true),
+    run(node, { peer, ...header }, id) {
+      // A go-p2p node ignores UEPS packets, and its `pong` lacks the state.
+      const asksStatistics = speaksGoP2p(node) && Object.keys(header).length === 0;
+      relay(node, id, peer, asksStatistics ? { kind: 'GetStats' } : packet('handshake', null, header), true);
+    },
   }),
   operation({
     name: 'peers.locate',

@@ -27,6 +27,7 @@ function abandon(node: WorkNode, id: string, reason: string): void {
 /** Why a peer cannot work, by its reply to `GetStats`; undefined if it can. */
 export function obstacleOf(node: WorkNode, key: string, reply: ReplyBody): string | undefined {
   if (isError(reply)) return errorWords(nameOf(node, key), reply);
+  if ('miners' in reply) return `${nameOf(node, key)}: it is a go-p2p node, which cannot train`;
   return 'state' in reply && reply.state !== 'started' ? `${nameOf(node, key)}: its work is ${reply.state}` : undefined;
 }
 

@@ -22,6 +22,8 @@ const expectations = {
   StartWork: { reply: 'WorkAck', seconds: 30 },
   StopWork: { reply: 'WorkAck', seconds: 30 },
   Deploy: { reply: 'DeployAck', seconds: 30 },
+  // The reply waits for a round, and comes before the owner's operation times out.
+  SubmitUpdate: { reply: 'UpdateApplied', seconds: 110 },
 } as const;
 
 const hasIntent = (question: Question, intent: number): boolean => question.kind === 'Packet' && question.source.intent === intent;

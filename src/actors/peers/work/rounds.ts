@@ -18,10 +18,10 @@ import { after, compute, continuation, gather, isError, resume, save } from './c
 import type { Fallible, Next } from './continuations.ts';
 import { deliver, obstacleOf, remoteShards, restoredDataset } from './distribution.ts';
 import { saveRecord } from './records.ts';
-import { errorWords, request } from './requests.ts';
+import { errorWords, reply as sendReply, request } from './requests.ts';
 import { score } from './scores.ts';
 import { change, entriesOf, nameOf, newId, put, take } from './state.ts';
-import type { Continuation, CurvePoint, Training, WorkNode } from './state.ts';
+import type { Continuation, CurvePoint, Submitter, Training, WorkNode } from './state.ts';
 
 /** Keeps a fast training well below a session's rate limit. */
 const pauseBetweenRounds = fromMs(100);
@@ -107,10 +107,10 @@ const collected = continuation('collected', (node, { attempt, shards }: Attempt,
   });
   const workers = trained.filter(({ worker }) => worker !== node.key).map(({ worker }) => nameOf(node, worker));
   if (workers.length + submitted.length === 0) return endAttempt(node);
-  const updates = [...trained, ...submitted];
+  const updates = [...trained, ...submitted.map(({ worker, update, samples }) => ({ worker, update, samples }))];
   const input = { settings: training!.settings, weights: training!.weights, test: dataset!.test, updates };
-  const operations = submitted.map(({ worker }) => worker);
-  compute(node, nextModelTask, input, merged({ attempt, workers, updates: updates.length, operations }));
+  const submitters = submitted.map(({ submitter }) => submitter);
+  compute(node, nextModelTask, input, merged({ attempt, workers, updates: updates.length, submitters }));
 });
 
 export function endAttempt(node: WorkNode): void {
@@ -118,15 +118,22 @@ export function endAttempt(node: WorkNode): void {
   scheduleRound(node);
 }
 
+/** Tells who submitted a gradient the round that applied it, or the reason of a failure. */
+export function endSubmission(node: WorkNode, submitter: Submitter, outcome: { round: number } | string): void {
+  const hasFailed = typeof outcome === 'string';
+  if (typeof submitter === 'string') return hasFailed ? node.decline(submitter, outcome) : node.answer(submitter, outcome);
+  sendReply(node, submitter, hasFailed ? requestError('failed', outcome) : { kind: 'UpdateApplied', ...outcome });
+}
+
 function halt(node: WorkNode, problem: string): void {
-  for (const { worker } of node.state.submitted) node.decline(worker, problem);
+  for (const { submitter } of node.state.submitted) endSubmission(node, submitter, problem);
   change(node, { training: { ...node.state.training!, phase: 'stopped' }, attempt: null, submitted: [], problem });
   saveRecord(node, 'training', node.state.training);
 }
 
-type Merge = { attempt: string; workers: readonly string[]; updates: number; operations: readonly string[] };
+type Merge = { attempt: string; workers: readonly string[]; updates: number; submitters: readonly Submitter[] };
 
-const merged = continuation('merged', (node, { attempt, workers, updates, operations }: Merge, model: Fallible<Evaluated>) => {
+const merged = continuation('merged', (node, { attempt, workers, updates, submitters }: Merge, model: Fallible<Evaluated>) => {
   if (node.state.attempt !== attempt) return;
   if (isError(model)) return isTransient(model) ? endAttempt(node) : halt(node, model.reason);
   const [before, { weights, accuracy, loss }] = [node.state.training!, model];
@@ -135,9 +142,9 @@ const merged = continuation('merged', (node, { attempt, workers, updates, operat
   const point = { round, accuracy, loss, updates };
   const missing = remoteShards(node).length - workers.length;
   const report = { ...point, training: before.id, phase, workers, missing, weights: weights.blob };
-  change(node, { submitted: node.state.submitted.slice(operations.length) });
+  change(node, { submitted: node.state.submitted.slice(submitters.length) });
   const training = { ...before, weights, round, rounds: Math.max(round, before.rounds), phase };
-  adopt(node, training, point, roundSaved({ attempt, operations, report }));
+  adopt(node, training, point, roundSaved({ attempt, submitters, report }));
 });
 
 /** Makes a model the current one, and saves it with its point of the curve. */
@@ -148,20 +155,18 @@ export function adopt(node: WorkNode, training: Training, point: CurvePoint, nex
   save(node, 'training', training, next);
 }
 
-type Closing = Pick<Merge, 'attempt' | 'operations'> & { report: CurvePoint };
+type Closing = Pick<Merge, 'attempt' | 'submitters'> & { report: CurvePoint };
 
 const roundSaved = continuation('roundSaved', (node, closing: Closing, failure: Fallible) => {
-  const { attempt, operations, report } = closing;
+  const { attempt, submitters, report } = closing;
   const isCurrent = node.state.attempt === attempt;
-  for (const id of operations) {
-    if (failure === null) node.answer(id, { round: report.round });
-    else node.decline(id, `the gradient was applied, but ${failure.reason}`);
-  }
+  const outcome = failure === null ? { round: report.round } : `the gradient was applied, but ${failure.reason}`;
+  for (const submitter of submitters) endSubmission(node, submitter, outcome);
   if (failure === null) node.observe('peer-round-closed', report);
   if (!isCurrent) return;
   change(node, { problem: failure?.reason ?? null });
   if (failure === null) endAttempt(node);
-  else after(node, `save/${attempt}`, probeInterval, saveAgain({ ...closing, operations: [] }));
+  else after(node, `save/${attempt}`, probeInterval, saveAgain({ ...closing, submitters: [] }));
 });
 
 const saveAgain: Next<Closing> = continuation('saveAgain', (node, closing: Closing) => {

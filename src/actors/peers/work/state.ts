@@ -1,5 +1,4 @@
 /** The state of the part `work`. Peers appear in it by their public keys, so that a name that is reused inherits nothing. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -7,7 +6,7 @@ import { toSecondsText } from '../../../kernel/time.ts';
 import type { OpenedBundle } from '../../../protocols/bundles/acts.ts';
 import { peerWorkSection } from '../../../protocols/peer-training/options.ts';
 import type { Workload } from '../../../protocols/peer-training/options.ts';
-import type { Settings } from '../../../protocols/peer-training/rules.ts';
+import type { Order } from '../../../protocols/peer-training/rules.ts';
 import type { HeldModel, SplitData, Update } from '../../../protocols/peer-training/tasks.ts';
 import type { BundleSource } from '../../../protocols/bundles/acts.ts';
 import { lineOf, logLinesMax } from '../../../protocols/requests/messages.ts';
@@ -48,6 +47,9 @@ export type Training = HeldModel & {
 
 export type CurvePoint = { readonly round: number; readonly accuracy: number; readonly loss: number; readonly updates: number };
 
+/** The id of the owner's operation, or a worker's key with the id of its request. */
+export type Submitter = string | { readonly key: string; readonly id: string };
+
 export type WorkState = {
   /** The part then does nothing, so that it overwrites none. */
   readonly hasLaterRecords: boolean;
@@ -70,7 +72,8 @@ export type WorkState = {
   readonly callBackUntil: Table<Micros>;
   readonly trainingFor: readonly string[];
   readonly done: { readonly rounds: number; readonly samples: number; readonly loss: number | null };
-  readonly received: { readonly settings: Settings; readonly round: number; readonly weights: BlobRef } | null;
+  /** The last model that it trained, with the key of its coordinator. */
+  readonly received: (Pick<HeldModel, 'round' | 'weights'> & { readonly settings: Order; readonly coordinator: string }) | null;
 
   // As a coordinator.
   /** Whether a distribution or a first model is under way. */
@@ -82,8 +85,8 @@ export type WorkState = {
   readonly attempt: string | null;
   /** Workers that rounds do not wait for, with the reason. */
   readonly absent: Table<string>;
-  /** The owner's gradients for the next round; `worker` is the id of the operation. */
-  readonly submitted: readonly Update[];
+  /** Submitted gradients for the next round. */
+  readonly submitted: readonly (Update & { readonly submitter: Submitter })[];
   readonly problem: string | null;
 
   readonly workload: (Workload & { readonly peers: readonly string[] }) | null;

@@ -14,8 +14,10 @@ import type { WorkOperation } from './operation.ts';
 import { adopt, endAttempt, scheduleRound } from './rounds.ts';
 import { change, nameOf, newId } from './state.ts';
 import type { Training, WorkNode } from './state.ts';
+import { enqueueGradient, forwardGradient } from './submissions.ts';
 
-const noModel = 'this node has no model; run dataset.distribute and training.start first';
+const noModel = 'this node has no model; run dataset.distribute and training.start first, '
+  + 'or, on a worker, wait for the next round of its coordinator';
 const stillPreparing = 'a distribution or a start is under way; try again when it has ended';
 
 /** Why the data set and the model cannot be replaced now. */
@@ -161,7 +163,8 @@ const trainingStop = operation({
 
 const gradientSubmit = operation({
   name: 'gradient.submit',
-  about: 'Adds the update −rate × gradient to the next round. If no training is running, it makes a round by itself.',
+  about: 'Adds the update −rate × gradient to the next round. If no training is running, it makes a round by itself. '
+    + 'A worker forwards it to its coordinator.',
   input: {
     gradient: optional(
       Schema.Array(Schema.Finite).check(Schema.isMaxLength(trainingLimits.parametersMax)),
@@ -173,26 +176,16 @@ const gradientSubmit = operation({
   },
   result: { round: CountSchema },
   run(node, { gradient: numbers, safetensors, samples = 1, ...chosen }, id) {
-    const [{ training }, gradient, oversize] = [node.state, numbers ?? safetensors, oversizeOf(safetensors)];
-    if (training === null) return node.decline(id, noModel);
+    const [gradient, oversize] = [numbers ?? safetensors, oversizeOf(safetensors)];
+    const model = node.state.training ?? node.state.received;
+    if (model === null) return node.decline(id, noModel);
     if (gradient === undefined || (numbers && safetensors)) return node.decline(id, 'give either `gradient` or `safetensors`');
     if (oversize !== undefined) return node.decline(id, oversize);
-    const settings = { ...training.settings, ...chosen };
-    compute(node, gradientTask, { settings, gradient }, gradientRead({ id, samples, training: training.id }));
+    const next = 'coordinator' in model
+      ? forwardGradient({ id, samples, coordinator: model.coordinator, shard: model.settings.shard })
+      : enqueueGradient({ submitter: id, samples, training: model.id });
+    compute(node, gradientTask, { settings: { ...model.settings, ...chosen }, gradient }, next);
   },
-});
-
-type Submission = { readonly id: string; readonly samples: number; readonly training: string };
-
-const gradientRead = continuation('gradientRead', (node, submission: Submission, result: Fallible<{ update: BlobRef }>) => {
-  const [{ id, samples }, { training, dataset, submitted, isPreparing }] = [submission, node.state];
-  if (isError(result)) return node.decline(id, result.reason);
-  if (isPreparing || training?.id !== submission.training || training.dataset !== dataset?.id) {
-    return node.decline(id, 'the model or its data set has been replaced; submit a gradient of the model after training.start');
-  }
-  if (submitted.length >= trainingLimits.submittedMax) return node.decline(id, `${submitted.length} gradients already wait; try again`);
-  change(node, { submitted: [...submitted, { worker: id, update: result.update, samples }] });
-  scheduleRound(node);
 });
 
 const modelGet = operation({

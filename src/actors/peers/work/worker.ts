@@ -10,7 +10,7 @@ import { excessOf, isOrder, parametersOf, pieceNames } from '../../../protocols/
 import type { Order } from '../../../protocols/peer-training/rules.ts';
 import { missingShard, trainShardTask } from '../../../protocols/peer-training/tasks.ts';
 import type { Trained } from '../../../protocols/peer-training/tasks.ts';
-import { Line, requestError } from '../../../protocols/requests/messages.ts';
+import { Line, ownMiner, requestError } from '../../../protocols/requests/messages.ts';
 import type { ReplyBody, RequestBody } from '../../../protocols/requests/messages.ts';
 import { verifyPacket } from '../../../protocols/ueps/acts.ts';
 import { dispatch } from '../../../protocols/ueps/dispatcher.ts';
@@ -22,6 +22,7 @@ import { repliedOnceSaved, reply } from './requests.ts';
 import type { Caller } from './requests.ts';
 import { change, entriesOf, log, nameOf, put } from './state.ts';
 import type { Continuation, WorkNode } from './state.ts';
+import { receiveUpdate } from './submissions.ts';
 
 const bundlesPerPeerMax = 32;
 const bundlesMax = 256;
@@ -80,10 +81,14 @@ function admits(node: WorkNode, caller: Caller): boolean {
 }
 
 export function serve(node: WorkNode, message: RequestBody & { id: string }, from: PeerName): void {
+  if (message.kind === 'SubmitUpdate') return receiveUpdate(node, message, from);
   const [caller, session] = [{ key: node.contact(from)!.key, id: message.id }, node.arrivedIn!];
   if (!admits(node, caller)) return;
   if (isBusy(node)) return reply(node, caller, requestError('failed', 'it is busy; try again'));
   node.observe('request-served', { peer: from, request: message.kind });
+  if ('miner' in message && message.miner !== ownMiner) {
+    return reply(node, caller, requestError('failed', `miner not found: ${message.miner}; this node has only "${ownMiner}"`));
+  }
   switch (message.kind) {
     case 'GetStats':
       return reply(node, caller, { kind: 'Stats', ...statisticsOf(node) });
@@ -170,7 +175,7 @@ const trained = continuation('trained', (node, job: { caller: Caller; order: Ord
   if (isError(result)) return reply(node, caller, requestError(result.reason === missingShard ? 'notFound' : 'failed', result.reason));
   change(node, {
     done: { rounds: done.rounds + 1, samples: done.samples + result.samples, loss: result.loss },
-    received: { settings: order, round: order.round - 1, weights },
+    received: { settings: order, round: order.round - 1, weights, coordinator: caller.key },
   });
   reply(node, caller, { kind: 'Gradient', update: result.update });
 });
