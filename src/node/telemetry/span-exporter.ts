@@ -28,6 +28,7 @@ export interface SpanExporterOptions {
   readonly spansPerRequestMax: number;
   /** The share of traces that are sent, from 0 to 1. */
   readonly sampledShare: number;
+  readonly warn?: (line: string) => void;
 }
 
 export interface SpanExporter {
@@ -43,13 +44,29 @@ class Sender extends Context.Service<Sender, { readonly push: (span: unknown) =>
 /** Decides by the lower 64 bits of the id, as OpenTelemetry's SDK for Python does, so that a trace is sent whole or not at all. */
 const isSampled = (traceId: string, share: number): boolean => share === 1 || Number.parseInt(traceId.slice(16), 16) < share * 2 ** 64;
 
-const fetchWithin = (timeoutMs: number): typeof fetch => (url, request) => {
-  const { signal, ...rest } = request as OutsideRequest;
-  return fetchOutside(String(url), { ...rest, signal: AbortSignal.any([signal!, AbortSignal.timeout(timeoutMs)]) });
-};
+/** The library drops spans silently, so each new kind of failure is told here. */
+function collectorFetch({ timeoutMs, warn }: SpanExporterOptions): typeof fetch {
+  const told = new Set<string>();
+  const tell = (problem: string): void => {
+    if (!told.has(problem)) warn?.(`the collector of traces ${problem}, so spans may be lost: check it, and OTEL_EXPORTER_OTLP_*`);
+    told.add(problem);
+  };
+  return async (url, request) => {
+    const { signal, ...rest } = request as OutsideRequest;
+    const ended = AbortSignal.any([signal!, AbortSignal.timeout(timeoutMs)]);
+    const answer = await fetchOutside(String(url), { ...rest, signal: ended }).catch((error: unknown) => {
+      if (!signal!.aborted) tell('does not answer');
+      throw error;
+    });
+    const { ok, status, headers } = answer;
+    if (!ok) tell(`answers with the status ${status}`);
+    // OTLP throttles with 429 or 503, and the library reads Retry-After only with 429.
+    return status === 503 && headers.has('retry-after') ? new Response(answer.body, { status: 429, headers }) : answer;
+  };
+}
 
 export async function openSpanExporter(options: SpanExporterOptions): Promise<SpanExporter> {
-  const { url, headers, resource, protocol, compression, timeoutMs, sendEveryMs, spansPerRequestMax, sampledShare } = options;
+  const { url, headers, resource, protocol, compression, sendEveryMs, spansPerRequestMax, sampledShare } = options;
   const described = OtlpResource.make({ attributes: resource });
   const sender = Layer.effect(Sender, Effect.gen(function* () {
     const serialization = yield* OtlpSerialization.OtlpSerialization;
@@ -66,7 +83,7 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
     });
   }));
   const format = protocol === 'http/json' ? OtlpSerialization.layerJson : OtlpSerialization.layerProtobuf;
-  const client = FetchHttpClient.layer.pipe(Layer.provide(Layer.succeed(FetchHttpClient.Fetch, fetchWithin(timeoutMs))));
+  const client = FetchHttpClient.layer.pipe(Layer.provide(Layer.succeed(FetchHttpClient.Fetch, collectorFetch(options))));
   const parts = Layer.mergeAll(OtlpExporter.layerFlusher, format, client);
   const runtime = ManagedRuntime.make(sender.pipe(Layer.provide(parts)));
   const { push } = await runtime.runPromise(Sender);
