@@ -41,6 +41,8 @@ const words: ReadonlyMap<string, string> = new Map(Object.entries({
   timeout: unreachable,
   reset: broken,
   closed: broken,
+  localAddress: 'the announced address of this peer is in a local network where it was not met: to allow the address, '
+    + 'find it in "orrery peer list" and run "orrery peer key-exchange accept NAME --address ADDRESS"',
   needsProxy: 'an onion address needs Tor: set its SOCKS5 port with "orrery peer proxy set"',
   proxyUnreachable: 'the proxy cannot be reached, and the node never dials around it: "orrery peer proxy get" shows it',
   proxyRefused: 'the proxy refused the login or could not reach the peer',

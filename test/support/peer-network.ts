@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import { definePart } from '../../src/actors/peers/part.ts';
 import { peerWith } from '../../src/actors/peers/peer.ts';
 import type { PeerContext } from '../../src/actors/peers/session-state.ts';
+import { readLink } from '../../src/kernel/address-ranges.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import type { Message } from '../../src/kernel/contract.ts';
 import { defineMessage, defineProtocol } from '../../src/protocols/define.ts';
@@ -37,8 +38,9 @@ export const numbersPart = definePart<Numbers>({
     },
   }, {
     name: 'numbers.introduce', about: 'Introduces.', result: Schema.Struct({}),
-    input: Schema.Struct({ key: Schema.String, address: Schema.String }),
-    run: (node, { key, address }: { key: string; address: string }, id) => node.answer(id, { ...node.introduce(key, address) }),
+    input: Schema.Struct({ key: Schema.String, address: Schema.String, by: Schema.optionalKey(Schema.String) }),
+    run: (node, { key, address, by }: { key: string; address: string; by?: string }, id) =>
+      node.answer(id, { ...node.introduce(key, address, by) }),
   }],
 });
 
@@ -132,7 +134,7 @@ export class PeerNetwork {
   }
 
   carry(from: TestPeer, link: string, message: Message): void {
-    const peer = this.peers.find(({ address }) => address === link);
+    const peer = this.peers.find(({ address }) => address === readLink(link).address);
     if (!from.ends.has(link) && peer !== undefined) {
       this.#links += 1;
       from.ends.set(link, { peer, link: `${from.name}#${this.#links}` });

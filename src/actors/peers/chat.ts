@@ -11,7 +11,7 @@ import { chatProtocol } from '../../protocols/chat/protocol.ts';
 import { founder } from '../../protocols/chat/store.ts';
 import type { Effect } from '../../protocols/chat/store.ts';
 import { fingerprintOf, idOf } from '../../protocols/handshake/identity.ts';
-import { onlyIntroduced } from '../../protocols/sessions/contacts.ts';
+import { onlyIntroduced, sharedAddress } from '../../protocols/sessions/contacts.ts';
 import { chatClose, chatReceive, chatSend, chatStart } from './chat-operations.ts';
 import type { ChatNode, ChatState, Tracked, Wait } from './chat-state.ts';
 import { onOutcome, planTurn, startWorkload, wakeWorkload, workloadOf } from './chat-workload.ts';
@@ -61,7 +61,8 @@ function affect(node: ChatNode, chat: string, tracked: Tracked, effect: Effect):
     node.observe(effect[1], data);
   } else if (effect[0] === 'introduce') {
     const { key, address } = members[effect[1]]!;
-    if (![key, node.key].includes(members[founder]!.key)) node.introduce(key, address);
+    const introducer = members[founder]!.key;
+    if (![key, node.key].includes(introducer)) node.introduce(key, address, introducer);
   } else if (effect[0] === 'settle' || (effect[0] === 'await' && waits[effect[1]] === null)) {
     return { ...tracked, waits: waits.with(effect[1], effect[0] === 'settle' ? null : waitOf(node, node.now, 0)) };
   }
@@ -164,7 +165,8 @@ function start(node: ChatNode, { peers }: { peers: readonly PeerName[] }, id: st
   if (!guests.every((guest) => guest !== undefined)) return node.decline(id, 'unknownPeer');
   const unaccepted = guests.find(({ introduced }) => introduced);
   if (unaccepted !== undefined) return node.decline(id, onlyIntroduced(unaccepted.name));
-  const members = [{ key: node.key, address: null }, ...guests.map(({ key, address }) => ({ key, address }))];
+  const others = guests.map((guest) => ({ key: guest.key, address: sharedAddress(guest) }));
+  const members = [{ key: node.key, address: null }, ...others];
   node.vault(['operation', id], startChat.call({ mode: node.encryption.mode, members }));
 }
 

@@ -72,8 +72,8 @@ export class PartView implements PartNode<unknown> {
     return contactWithKey(this.#step, key);
   }
 
-  introduce(key: string, address: string | null): Contact | undefined {
-    return introduce(this.#step, key, address);
+  introduce(key: string, address: string | null, introducer?: string): Contact | undefined {
+    return introduce(this.#step, key, address, introducer);
   }
 
   dismiss(key: string): void {

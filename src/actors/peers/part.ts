@@ -35,8 +35,11 @@ export interface PartNode<State> {
   contacts(): readonly Contact[];
   contact(peer: PeerName): Contact | undefined;
   contactByKey(key: string): Contact | undefined;
-  /** Adds an `introduced` contact, unless the key is known. Undefined if the admission policy or a limit forbids it. */
-  introduce(key: string, address: string | null): Contact | undefined;
+  /**
+   * Adds an `introduced` contact, unless the key is known. Undefined if the admission policy or a limit forbids it.
+   * `introducer` is the key of the contact that told the address.
+   */
+  introduce(key: string, address: string | null, introducer?: string): Contact | undefined;
   /** Drops a contact that was only introduced, with its sessions. */
   dismiss(key: string): void;
   isConnected(peer: PeerName): boolean;

@@ -1,5 +1,6 @@
 /** A peer's contacts and settings, and their records on the disk. */
 import * as Schema from 'effect/Schema';
+import { addressRanges } from '../../kernel/address-ranges.ts';
 import { fromHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
@@ -18,7 +19,10 @@ export const encryptionRecord = `${ownName}/encryption`;
 
 export const EncryptionSchema = Schema.Struct({ handshake: Schema.Literals(handshakes), mode: Schema.Literals(chatModes) });
 const isEncryption = acceptanceOf(EncryptionSchema);
-export const isContact = acceptanceOf(Schema.Struct({ name: PeerNameSchema, key: KeySchema, address: Schema.NullOr(AddressSchema) }));
+export const isContact = acceptanceOf(Schema.Struct({
+  name: PeerNameSchema, key: KeySchema, address: Schema.NullOr(AddressSchema),
+  metIn: Schema.optionalKey(Schema.Literals(addressRanges)),
+}));
 
 export const contactNamed = ({ profile }: Step, name: PeerName): Contact | undefined => profile.contacts.find((one) => one.name === name);
 export const contactWithKey = ({ profile }: Step, key: string): Contact | undefined => profile.contacts.find((one) => one.key === key);

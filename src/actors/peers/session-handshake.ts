@@ -9,7 +9,7 @@ import { sessionHandle } from '../../kernel/vault.ts';
 import { initiate, proceed, respond } from '../../protocols/handshake/acts.ts';
 import type { HandshakeStep } from '../../protocols/handshake/steps.ts';
 import { claimAgreement, claimSecret, offerAgreement } from '../../protocols/security.ts';
-import { addressOf, AddressSchema, isPlainAddress } from '../../protocols/sessions/contacts.ts';
+import { addressOf, AddressSchema, isPlainAddress, linkTo } from '../../protocols/sessions/contacts.ts';
 import type { PeerName } from '../../protocols/sessions/contacts.ts';
 import { closeCodes, fieldsOf, handshakeKinds, prologue, protocolVersion } from '../../protocols/sessions/messages.ts';
 import type { HandshakeMessage, HandshakeRefused } from '../../protocols/sessions/messages.ts';
@@ -48,7 +48,7 @@ export function dial(step: Step, peer: PeerName): void {
   const contact = contactNamed(step, peer);
   step.setOutbox(peer, { retryAt: null });
   if (contact === undefined || contact.address === null) return dialFailed(step, peer, contact === undefined ? 'unknownPeer' : 'noAddress');
-  const { address: link, key } = contact;
+  const [{ key }, link] = [contact, linkTo(contact.address, contact.metIn)];
   if (isListed(step, 'bans', key)) return dialFailed(step, peer, 'keyBanned');
   const { self, incarnation, options } = step.profile;
   let dialled = step.profile.dialled + 1;

@@ -4,7 +4,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { forgetSession } from '../../protocols/handshake/acts.ts';
 import { fingerprintOf } from '../../protocols/handshake/identity.ts';
-import { addressOf } from '../../protocols/sessions/contacts.ts';
+import { addressOf, callerRoute } from '../../protocols/sessions/contacts.ts';
 import type { Contact, PeerName } from '../../protocols/sessions/contacts.ts';
 import { closeCodes } from '../../protocols/sessions/messages.ts';
 import { firstOfLargestGroup, nextTokenAt } from '../../protocols/sessions/rules.ts';
@@ -23,6 +23,7 @@ const retryDelaysUs: readonly number[] = [250_000, 1_000_000];
 const lasting: ReadonlySet<string> = new Set([
   'handshakeTimeout', 'otherVersion', 'otherHandshake', 'notAllowed', 'banned', 'keyBanned', 'wrongKey', 'badKey', 'reflected',
   'notAuthentic', 'unknownPeer', 'noAddress', 'disconnected', 'tooManyConnections', 'needsProxy', 'proxyTimeout', 'version',
+  'localAddress',
 ]);
 
 export function sendIn(step: Step, { link, id }: Session, message: Message): void {
@@ -223,17 +224,24 @@ export function judgeCaller(step: Step, { key, link }: Session): string {
   return makeRoom(step, contact?.name) ? 'admit' : 'tooManyConnections';
 }
 
+/** A contact keeps its first address. One that it announced from outside becomes usable when it calls from inside. */
+function takesRoute(contact: Contact, session: Session): boolean {
+  if (contact.address === null) return session.address !== null;
+  return contact.address === session.address && contact.metIn === 'public' && callerRoute(session).metIn !== 'public';
+}
+
 /** Opens the session of a caller. A stranger becomes a guest, which is never dialled. */
 export function admit(step: Step, session: Session): void {
-  const { key, address } = session;
+  const { key } = session;
   const contact = contactWithKey(step, key);
   const name = contact?.name ?? defaultName(key);
   if (contact === undefined) {
     putContact(step, { name, key, address: null });
     step.set({ guests: [...step.profile.guests, name] });
-  } else if (address !== null && contact.address === null && !step.profile.guests.includes(name)) {
-    putContact(step, { ...contact, address });
-    if (!isConfigured(step, contact) && !contact.introduced) saveRecord(step, contactRecord(key), { name, key, address });
+  } else if (takesRoute(contact, session) && !step.profile.guests.includes(name)) {
+    const route = callerRoute(session);
+    putContact(step, { ...contact, ...route });
+    if (!isConfigured(step, contact) && !contact.introduced) saveRecord(step, contactRecord(key), { name, key, ...route });
   }
   open(step, session, name);
 }

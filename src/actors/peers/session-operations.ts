@@ -1,11 +1,15 @@
 /** What the owner of a node can do with its contacts, sessions and settings. A change takes effect once it is on the disk. */
 import * as Schema from 'effect/Schema';
+import { rangeOf } from '../../kernel/address-ranges.ts';
+import type { AddressRange } from '../../kernel/address-ranges.ts';
 import { fromHex } from '../../kernel/bytes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { fingerprintOf } from '../../protocols/handshake/identity.ts';
 import { described } from '../../protocols/quantities.ts';
-import { addressOf, AddressSchema, contactsMax, isPlainAddress, KeySchema, PeerNameSchema } from '../../protocols/sessions/contacts.ts';
-import type { Contact, Encryption, PeerName } from '../../protocols/sessions/contacts.ts';
+import {
+  addressOf, AddressSchema, announcedRoute, callerRoute, contactsMax, isPlainAddress, KeySchema, PeerNameSchema,
+} from '../../protocols/sessions/contacts.ts';
+import type { Contact, Encryption, PeerName, Route } from '../../protocols/sessions/contacts.ts';
 import { closeCodes } from '../../protocols/sessions/messages.ts';
 import type { OperationDefinition } from './part.ts';
 import {
@@ -102,17 +106,36 @@ function addContact(step: Step, id: string, type: 'dial' | 'accept', contact: Co
   const reason = conflictOf(step, contact);
   if (reason !== undefined) return step.finish(id, { reason });
   const known = contactWithKey(step, contact.key);
-  const isStored = known?.name === contact.name && known.address === contact.address
+  const isStored = known?.name === contact.name && known.address === contact.address && known.metIn === contact.metIn
     && !known.introduced && !step.profile.guests.includes(contact.name);
   (isStored || isConfigured(step, contact) ? apply : saveThenApply)(step, id, { type, contact });
 }
 
+function rangeOfContact(step: Step, contact: Contact | undefined): AddressRange {
+  const place = contact && (contact.address ?? step.current(contact.name)?.link);
+  return contact?.metIn ?? (place === undefined ? 'public' : rangeOf(addressOf(place)));
+}
+
+/** An introducer may only repeat what a stranger told it, so a public name gets no leave to resolve to its range. */
+function introducedRoute(step: Step, address: string | null, introducer: string): Route {
+  if (address?.includes(':') !== true) return { address };
+  const range = rangeOfContact(step, contactWithKey(step, introducer));
+  return announcedRoute(address, rangeOf(address) === range ? range : 'public');
+}
+
+/** An address that the owner writes is dialled wherever it lies. */
+function chosenRoute(written: string | undefined, known: Contact | undefined): Route | undefined {
+  if (written !== undefined) return { address: written };
+  if (known === undefined || known.address === null) return undefined;
+  return known.metIn === undefined ? { address: known.address } : announcedRoute(known.address, known.metIn);
+}
+
 /** `PartNode.introduce`. */
-export function introduce(step: Step, key: string, told: string | null): Contact | undefined {
+export function introduce(step: Step, key: string, told: string | null, introducer = ''): Contact | undefined {
   const address = told !== null && isPlainAddress(told) ? told : null;
   const known = contactWithKey(step, key);
   if (known !== undefined || step.profile.options.strangers === 'refuse' || !isContact({ name: key, key, address })) return known;
-  const contact: Contact = { name: defaultName(key), key, address, introduced: true };
+  const contact: Contact = { name: defaultName(key), key, ...introducedRoute(step, address, introducer), introduced: true };
   // Half of the places stay free for the owner's own contacts.
   if (step.profile.contacts.length >= contactsMax / 2 || conflictOf(step, contact) !== undefined) return undefined;
   welcome(step, contact);
@@ -125,9 +148,10 @@ function startExchange(step: Step, input: Texts<'peer' | 'key' | 'address'>, id:
   const known = contactWithKey(step, key);
   const name = input.peer ?? known?.name ?? defaultName(key);
   // In a scenario a node's name is its address.
-  const address = input.address ?? known?.address ?? (step.profile.known.length > 0 ? input.peer : undefined);
-  if (address === undefined) return step.finish(id, { reason: 'noAddress' });
-  addContact(step, id, 'dial', { name, key, address });
+  const ofScenario = step.profile.known.length > 0 && input.peer !== undefined ? { address: input.peer } : undefined;
+  const route = chosenRoute(input.address, known) ?? ofScenario;
+  if (route === undefined) return step.finish(id, { reason: 'noAddress' });
+  addContact(step, id, 'dial', { name, key, ...route });
 }
 
 /** The key that a text means: a name, a fingerprint with or without spaces, or the key itself. */
@@ -142,8 +166,9 @@ function acceptExchange(step: Step, input: { readonly peer: string } & Texts<'na
   const key = keyMeant(step, input.peer);
   if (key === undefined) return step.finish(id, { reason: 'unknownPeer' });
   const known = contactWithKey(step, key);
-  const address = input.address ?? known?.address ?? step.context.sessions.find((one) => one.key === key)?.address ?? null;
-  addContact(step, id, 'accept', { name: input.name ?? known?.name ?? defaultName(key), key, address });
+  const session = step.context.sessions.find((one) => one.key === key);
+  const route = chosenRoute(input.address, known) ?? (session === undefined ? { address: null } : callerRoute(session));
+  addContact(step, id, 'accept', { name: input.name ?? known?.name ?? defaultName(key), key, ...route });
 }
 
 function removePeer(step: Step, { peer }: { readonly peer: string }, id: string): void {

@@ -6,6 +6,7 @@
  */
 import type { WebSocket } from 'ws';
 import type { Frame } from '../../host/frames.ts';
+import { readLink } from '../../kernel/address-ranges.ts';
 import { forEachBlobRef } from '../../kernel/blobs.ts';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { toHex } from '../../kernel/bytes.ts';
@@ -128,13 +129,14 @@ export class WebSocketTransport implements Transport {
   }
 
   #dial(link: NodeId): Connection | 'unknownPeer' | 'full' {
-    const url = urlOf(link);
+    const { address, metIn } = readLink(link);
+    const url = urlOf(address);
     if (url === undefined) return 'unknownPeer';
     // Callers do not count here, or they could keep this node from reaching its peers.
     if ([...this.#connections].filter(({ isDialled }) => isDialled).length >= this.#limits.connectionsMax) return 'full';
     const connection = this.#add(link, undefined);
     void dial(url, {
-      proxy: this.#proxy, limits: this.#limits, cancelled: connection.gone,
+      metIn, proxy: this.#proxy, limits: this.#limits, cancelled: connection.gone,
       opened: (socket) => this.#opened(link, connection, socket),
       failed: (reason) => connection.end(reason),
     });

@@ -1,5 +1,7 @@
 /** How peers and links are named. */
 import * as Schema from 'effect/Schema';
+import { announcedLink, mayDial, rangeOf } from '../../kernel/address-ranges.ts';
+import type { AddressRange } from '../../kernel/address-ranges.ts';
 
 /**
  * A node's own name for a key: the node id in a scenario, otherwise the name that the owner gave, or the key's fingerprint. A peer
@@ -13,6 +15,8 @@ export type Contact = {
   readonly key: string;
   /** The link to dial; null for a peer that can only call. */
   readonly address: string | null;
+  /** Where the peer that announced `address` was met. Absent if the owner gave the address. */
+  readonly metIn?: AddressRange;
   /** Another peer vouched for it, and the owner has not accepted it. It is never saved. */
   readonly introduced?: true;
 };
@@ -44,3 +48,20 @@ export function addressOf(link: string): string {
   const mark = link.indexOf('#');
   return mark < 0 ? link : link.slice(0, mark);
 }
+
+export type Route = Pick<Contact, 'address' | 'metIn'>;
+
+/** The route to an address that a peer has told. Without a colon, it is a node's name in a scenario. */
+export const announcedRoute = (address: string | null, metIn: AddressRange): Route =>
+  (address?.includes(':') === true ? { address, metIn } : { address });
+
+/** The route that the caller of a session has announced. */
+export const callerRoute = ({ address, link }: Route & { readonly link: string }): Route =>
+  announcedRoute(address, rangeOf(addressOf(link)));
+
+export const linkTo = (address: string, metIn: AddressRange | undefined): string =>
+  (metIn === undefined ? address : announcedLink(address, metIn));
+
+/** A node passes on no address that it would not dial itself. */
+export const sharedAddress = ({ address, metIn }: Route): string | null =>
+  (address === null || metIn === undefined || mayDial(rangeOf(address), metIn) ? address : null);

@@ -254,6 +254,33 @@ describe('an address that a peer tells', () => {
     expect(bob.operate('peers.list')).toMatchObject({ result: { peers } });
   });
 
+  test('is dialled with the range of its caller, also after a restart or renaming, until the owner writes it', () => {
+    const net = new PeerNetwork();
+    const address = 'ws://ann.test:9091/ws';
+    const [ann, bob] = [net.add('ann.test', { advertise: address }), net.add('bob')];
+    ann.dial(bob);
+    bob.operate('keyExchange.accept', { peer: ann.key, name: 'ann' });
+    bob.operate('keyExchange.accept', { peer: ann.key, name: 'zoe' });
+    const dialled = (): string | undefined => {
+      bob.step((actor) => actor.restart());
+      bob.ends.clear();
+      bob.operate('keyExchange.start', { peer: 'zoe' });
+      return [...bob.ends.keys()][0];
+    };
+    expect(dialled()).toBe(`${address}?met=public`);
+    bob.operate('keyExchange.accept', { peer: 'zoe', address });
+    expect(dialled()).toBe(address);
+  });
+
+  test.each([
+    ['10.0.0.1:1', '192.168.0.2:1', 'private'], ['10.0.0.1:1', 'any.test:1', 'public'],
+    ['10.0.0.1:1', '127.0.0.1:1', 'public'], ['far.test:1', '10.0.0.2:1', 'public'],
+  ])('a contact at %s introduces %s for the range %s', (place, address, metIn) => {
+    const [bob, by] = [new PeerNetwork().add('bob'), 'cd'.repeat(32)];
+    bob.operate('keyExchange.accept', { peer: by, address: place });
+    expect(bob.operate('numbers.introduce', { key: 'ab'.repeat(32), address, by })).toMatchObject({ result: { metIn } });
+  });
+
   test('is not shielded from bans by an introduction', () => {
     const { net, bob } = friends({ limits: fewOffences });
     const eve = net.add('eve');

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
+import { announcedLink } from '../../../src/kernel/address-ranges.ts';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import { Callers, callersMax } from '../../../src/node/websocket/callers.ts';
 import { urlOf } from '../../../src/node/websocket/dial.ts';
@@ -31,6 +32,16 @@ describe('before the upgrade', () => {
     await node.hears(`down ${firstCaller} closed`);
     await plainClient(node.url);
     node.send(other.url, 0);
+    await other.until(() => other.arrived.length === 1);
+  });
+
+  it.each(['127.0.0.1', 'localhost'])('dials the announced host %s only for a peer met on loopback', async (host) => {
+    const [node, other] = [await socketNode(), await socketNode()];
+    const fromOutside = announcedLink(`${host}:${other.port}`, 'public');
+    node.send(fromOutside, 0);
+    await node.hears(`down ${fromOutside} localAddress`);
+    expect(other.happened).toEqual([]);
+    node.send(announcedLink(`${host}:${other.port}`, 'loopback'), 0);
     await other.until(() => other.arrived.length === 1);
   });
 
