@@ -41,9 +41,13 @@ const forms = 'expected postgres://USER@HOST:PORT/DATABASE or pglite:FOLDER';
 export function parseQueueAddress(text: string): QueueAddress {
   if (text.startsWith('pglite:')) return pgliteAddress(text.slice('pglite:'.length));
   if (!/^postgres(?:ql)?:\/\//u.test(text)) throw new QueueRefused(`the queue's address has an unsupported form: ${forms}`);
+  if (/^[^/]*\/\/(?:[^/?]*@)?[^/?@]*,[^/?@]*(?:[/?][^@]*)?$/u.test(text)) {
+    throw new QueueRefused("the queue's address names several hosts, which is not supported: name the primary server");
+  }
+  const connectionString = withLoginInQuery(text);
   let url: URL;
   try {
-    url = new URL(text);
+    url = new URL(connectionString);
   } catch {
     const hint = 'in a user or password, write the characters / ? # @ : % percent-encoded';
     throw new QueueRefused(`the queue's address cannot be read: ${forms}; ${hint}`);
@@ -55,11 +59,27 @@ export function parseQueueAddress(text: string): QueueAddress {
   const database = decoded(url.pathname.slice(1));
   return {
     kind: 'postgres',
-    connectionString: text,
+    connectionString,
     // A path is the folder of a Unix socket, where a port is only a part of the file's name.
     shown: `${host}:${port}${database === '' ? '' : `/${database}`}`,
     secrets: [...new Set(spellings)].filter((secret) => secret !== ''),
   };
+}
+
+/** libpq allows a login without a host, as in `postgres://ann@/hunts?host=/run/postgresql`, and a URL does not. */
+function withLoginInQuery(text: string): string {
+  const match = /^\w+:\/\/([^:/?@]*)(?::([^/?@]*))?@(\/[^?@]*)(?:\?(.*))?$/u.exec(text);
+  if (match === null) return text;
+  const [, user, password, path, query] = match;
+  const login = Object.entries({ user, password })
+    .flatMap(([name, value]) => (value ? [`${name}=${encodeURIComponent(decoded(value))}`] : []));
+  return `postgres://${path}?${[...login, ...(query ? [query] : [])].join('&')}`;
+}
+
+/** `connect_timeout` or its variable. As in libpq, 0 is no limit. NaN if it is no number. */
+export function connectTimeoutMsOf({ connectionString }: PostgresAddress, variable?: string): number | undefined {
+  const seconds = new URL(connectionString).searchParams.get('connect_timeout') ?? variable;
+  return seconds ? Math.min(Math.max(0, Number(seconds)), 86_400) * 1_000 : undefined;
 }
 
 function pgliteAddress(path: string): PgliteAddress {

@@ -7,7 +7,7 @@
  */
 import type { Pool } from 'pg';
 import type { PgliteAddress, PostgresAddress, QueueAddress } from './address.ts';
-import { QueueRefused, withoutSecrets } from './address.ts';
+import { connectTimeoutMsOf, QueueRefused, withoutSecrets } from './address.ts';
 import { isAway, waitMs } from './outage.ts';
 import { lockPgliteFolder } from './pglite-folder.ts';
 import { tlsPlanOf } from './tls-plan.ts';
@@ -105,10 +105,12 @@ async function openPostgres(address: PostgresAddress, { tell }: OpeningOptions):
   const { default: pg } = await import('pg');
   const { connectionString, attempts, warning } = tlsPlanOf(address, process.env);
   if (warning !== undefined) tell(warning);
+  const timeoutMs = connectTimeoutMsOf(address, process.env['PGCONNECT_TIMEOUT']) ?? connectionMsMax;
+  if (Number.isNaN(timeoutMs)) tell('connect_timeout (or PGCONNECT_TIMEOUT) is ignored: write a number of seconds.');
   const pools = attempts.map((ssl) => new pg.Pool({
     connectionString, ssl,
     max: connectionsMax,
-    connectionTimeoutMillis: connectionMsMax,
+    connectionTimeoutMillis: Number.isNaN(timeoutMs) ? connectionMsMax : timeoutMs,
     query_timeout: statementMsMax,
     keepAlive: true,
     application_name: 'orrery',

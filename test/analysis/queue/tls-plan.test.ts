@@ -1,6 +1,7 @@
 /** Settings of TLS that psql 15 does not know, and what the driver is given. */
+import { Client } from 'pg';
 import { expect, it } from 'vitest';
-import { parseQueueAddress } from '../../../src/analysis/queue/address.ts';
+import { connectTimeoutMsOf, parseQueueAddress } from '../../../src/analysis/queue/address.ts';
 import type { PostgresAddress } from '../../../src/analysis/queue/address.ts';
 import { tlsPlanOf } from '../../../src/analysis/queue/tls-plan.ts';
 
@@ -39,4 +40,17 @@ it('warns where TLS is demanded and any certificate passes', () => {
   for (const query of ['', 'sslmode=verify-full', 'sslmode=no-verify', 'ssl=true&host=/run', withRoots]) {
     expect(planOf(query).warning, query).toBeUndefined();
   }
+});
+
+it("reads libpq's login without a host, and its connect_timeout", () => {
+  const address = parseQueueAddress('postgresql://ann:p%40s+s@/hunts?host=/no/socket&connect_timeout=20') as PostgresAddress;
+  const { user, password, host, database } = new Client(tlsPlanOf(address, {}).connectionString);
+  expect([user, password, host, database]).toEqual(['ann', 'p@s+s', '/no/socket', 'hunts']);
+  expect(address.secrets).toContain('p@s+s');
+  expect(connectTimeoutMsOf(address, '3')).toBe(20_000);
+});
+
+it('names several hosts as the problem, and allows other commas', () => {
+  expect(() => parseQueueAddress('postgres://ann@a:1,b:2/hunts')).toThrow('several hosts');
+  expect(parseQueueAddress('postgres://ann:a,b@db/hunts?options=a,b').shown).toBe('db:5432/hunts');
 });
