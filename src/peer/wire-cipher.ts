@@ -74,7 +74,8 @@ const translations: readonly Translation[] = [
     write({ uptimeSeconds: uptime, state, rounds, samples, loss }, { ownKey }) {
       const miner = { name: ownMiner, type: ownMiner, running: state === 'started', hashrate: 0, shares: rounds, uptime };
       const nodeId = idOf(ownKey);
-      return { nodeId, nodeName: nodeId, miners: state === 'stopped' ? [] : [miner], uptime, state, rounds, samples, loss };
+      const miners = state === 'stopped' ? [] : [miner];
+      return { nodeId, nodeName: nodeId, miners, uptime, state, rounds, samples, loss };
     },
     read: ({ miners, uptime, state, rounds, samples, loss }) => ({
       ...(state === undefined && { miners: namesOf(miners) }),
@@ -86,7 +87,8 @@ const translations: readonly Translation[] = [
   {
     kind: 'GetLogs', type: 'get_logs', is: 'request',
     write: (message, session) => ({ ...writeMiner(message, session), lines: message['lines'] }),
-    read: ({ minerName, lines }) => ({ ...readMiner(minerName), lines: Math.min(countOf(lines) || logLinesMax, logLinesMax) }),
+    read: ({ minerName, lines }) =>
+      ({ ...readMiner(minerName), lines: Math.min(countOf(lines) || logLinesMax, logLinesMax) }),
   },
   {
     kind: 'Logs', type: 'logs', is: 'reply',
@@ -100,7 +102,11 @@ const translations: readonly Translation[] = [
       (profile === undefined ? { minerType, config: parseObject(textOf(config)) } : { minerType, profileId: profile }),
     read: ({ minerType }) => readMiner(minerType),
   },
-  { kind: 'StopWork', type: 'stop_miner', is: 'request', write: writeMiner, read: ({ minerName }) => readMiner(minerName) },
+  {
+    kind: 'StopWork', type: 'stop_miner', is: 'request',
+    write: writeMiner,
+    read: ({ minerName }) => readMiner(minerName),
+  },
   {
     kind: 'WorkAck', type: 'miner_ack', is: 'reply',
     write: ({ state }) => ({ success: true, minerName: ownMiner, state }),

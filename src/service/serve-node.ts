@@ -36,7 +36,8 @@ export async function serveNode(options: ServeNodeOptions): Promise<LifeEnd> {
   if (confidential) log.say('info', `the role ${name} is confidential: this node keeps no journal`);
   // Watchers that are added later get all entries from then on.
   const watchers: NodeWatcher[] = [new LogWatcher(log, id, confidential, logged)];
-  const exporter = traces === undefined ? undefined : await exporterOf(traces, loaded);
+  const warn = (line: string): void => log.say('warn', line);
+  const exporter = traces === undefined ? undefined : await exporterOf({ ...traces, warn }, loaded);
   if (exporter !== undefined) watchers.push(new StepSpans(loaded.run, id, exporter.push));
   const work = workOf(loaded.network.registry.systems);
   const progress = work.follow();

@@ -241,7 +241,9 @@ export function admit(step: Step, session: Session): void {
   } else if (takesRoute(contact, session) && !step.profile.guests.includes(name)) {
     const route = callerRoute(session);
     putContact(step, { ...contact, ...route });
-    if (!isConfigured(step, contact) && !contact.introduced) saveRecord(step, contactRecord(key), { name, key, ...route });
+    if (!isConfigured(step, contact) && !contact.introduced) {
+      saveRecord(step, contactRecord(key), { name, key, ...route });
+    }
   }
   open(step, session, name);
 }

@@ -135,7 +135,8 @@ export function introduce(step: Step, key: string, told: string | null, introduc
   const address = told !== null && isPlainAddress(told) ? told : null;
   const known = contactWithKey(step, key);
   if (known !== undefined || step.profile.options.strangers === 'refuse' || !isContact({ name: key, key, address })) return known;
-  const contact: Contact = { name: defaultName(key), key, ...introducedRoute(step, address, introducer), introduced: true };
+  const route = introducedRoute(step, address, introducer);
+  const contact: Contact = { name: defaultName(key), key, ...route, introduced: true };
   // Half of the places stay free for the owner's own contacts.
   if (step.profile.contacts.length >= contactsMax / 2 || conflictOf(step, contact) !== undefined) return undefined;
   welcome(step, contact);

@@ -48,7 +48,9 @@ const isSampled = (traceId: string, share: number): boolean => share === 1 || Nu
 function collectorFetch({ timeoutMs, warn }: SpanExporterOptions): typeof fetch {
   const told = new Set<string>();
   const tell = (problem: string): void => {
-    if (!told.has(problem)) warn?.(`the collector of traces ${problem}, so spans may be lost: check it, and OTEL_EXPORTER_OTLP_*`);
+    if (!told.has(problem)) {
+      warn?.(`the collector of traces ${problem}, so spans may be lost: check it, and OTEL_EXPORTER_OTLP_*`);
+    }
     told.add(problem);
   };
   return async (url, request) => {

@@ -33,7 +33,9 @@ const relayed = continuation('relayed', (node, { id, key, kind, isPing }: Relay,
     const hint = mayBeIgnored ? '; a go-p2p node ignores pauses, notes, bundles and UEPS packets' : '';
     return node.decline(id, errorWords(nameOf(node, key), reply) + hint);
   }
-  if (isPing && 'state' in reply) return node.answer(id, { state: reply.state, latencyMs: ratingOf(node, key).latencyMs });
+  if (isPing && 'state' in reply) {
+    return node.answer(id, { state: reply.state, latencyMs: ratingOf(node, key).latencyMs });
+  }
   const { kind: _kind, ...result } = reply;
   node.answer(id, result);
 });

@@ -121,7 +121,9 @@ export function endAttempt(node: WorkNode): void {
 /** Tells who submitted a gradient the round that applied it, or the reason of a failure. */
 export function endSubmission(node: WorkNode, submitter: Submitter, outcome: { round: number } | string): void {
   const hasFailed = typeof outcome === 'string';
-  if (typeof submitter === 'string') return hasFailed ? node.decline(submitter, outcome) : node.answer(submitter, outcome);
+  if (typeof submitter === 'string') {
+    return hasFailed ? node.decline(submitter, outcome) : node.answer(submitter, outcome);
+  }
   sendReply(node, submitter, hasFailed ? requestError('failed', outcome) : { kind: 'UpdateApplied', ...outcome });
 }
 

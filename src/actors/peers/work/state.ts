@@ -50,6 +50,8 @@ export type CurvePoint = { readonly round: number; readonly accuracy: number; re
 /** The id of the owner's operation, or a worker's key with the id of its request. */
 export type Submitter = string | { readonly key: string; readonly id: string };
 
+type ReceivedModel = Pick<HeldModel, 'round' | 'weights'> & { readonly settings: Order; readonly coordinator: string };
+
 export type WorkState = {
   /** The part then does nothing, so that it overwrites none. */
   readonly hasLaterRecords: boolean;
@@ -73,7 +75,7 @@ export type WorkState = {
   readonly trainingFor: readonly string[];
   readonly done: { readonly rounds: number; readonly samples: number; readonly loss: number | null };
   /** The last model that it trained, with the key of its coordinator. */
-  readonly received: (Pick<HeldModel, 'round' | 'weights'> & { readonly settings: Order; readonly coordinator: string }) | null;
+  readonly received: ReceivedModel | null;
 
   // As a coordinator.
   /** Whether a distribution or a first model is under way. */

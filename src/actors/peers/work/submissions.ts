@@ -73,14 +73,17 @@ export function receiveUpdate(node: WorkNode, message: SubmitUpdate, from: PeerN
   if (training === null || shard.data.blob !== message.shard) return decline(replaced);
   const parameters = parametersOf(training.settings);
   if (update.bytes !== 4 * parameters) return decline(replaced);
-  if (samples > shard.samples) return decline(`\`samples\` may be at most ${shard.samples}, the size of this node's shard`);
+  if (samples > shard.samples) {
+    return decline(`\`samples\` may be at most ${shard.samples}, the size of this node's shard`);
+  }
   if (isBusy(node)) return decline('it is busy; try again');
   compute(node, inspectTask, { update, parameters }, inspected({ submitter, samples, update, training: training.id }));
 }
 
+type Inspection = Fallible<{ readonly fault: string | null }>;
 type Received = Submission & { readonly submitter: Caller; readonly update: BlobRef };
 
-const inspected = continuation('updateInspected', (node, received: Received, result: Fallible<{ fault: string | null }>) => {
+const inspected = continuation('updateInspected', (node, received: Received, result: Inspection) => {
   const { submitter, update } = received;
   if (isError(result)) return endSubmission(node, submitter, result.reason);
   if (result.fault === null) return enqueue(node, received, { update });

@@ -87,7 +87,8 @@ export function serve(node: WorkNode, message: RequestBody & { id: string }, fro
   if (isBusy(node)) return reply(node, caller, requestError('failed', 'it is busy; try again'));
   node.observe('request-served', { peer: from, request: message.kind });
   if ('miner' in message && message.miner !== ownMiner) {
-    return reply(node, caller, requestError('failed', `miner not found: ${message.miner}; this node has only "${ownMiner}"`));
+    const reason = `miner not found: ${message.miner}; this node has only "${ownMiner}"`;
+    return reply(node, caller, requestError('failed', reason));
   }
   switch (message.kind) {
     case 'GetStats':
