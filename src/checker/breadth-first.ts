@@ -81,8 +81,13 @@ export class BreadthFirst<State, Action> implements Exploration<State> {
     }
     const state = this.#waiting.take(number);
     this.#turn += 1;
+    this.#expand(state, number);
+    this.#fingerprints.confirm(state, this.visited, number);
+  }
+
+  #expand(state: State, number: number): void {
     const actions = this.#model.actions(state);
-    assert(actions.length <= actionsMax, `${this.#model.name} offers more than ${actionsMax} actions in one state`);
+    assert(actions.length <= actionsMax, () => `${this.#model.name} offers more than ${actionsMax} actions in one state`);
     if (this.#level >= this.#options.depthMax) {
       this.#wasCut ||= actions.length > 0;
       return;

@@ -83,6 +83,7 @@ export class DepthFirst<State, Action> implements Exploration<State> {
     const { positions } = frame;
     if (frame.taken === (positions?.length ?? actions.length)) {
       if (!frame.leadsOn) this.#noteTerminal(frame.number);
+      this.#fingerprints.confirm(state, this.visited, frame.number);
       this.#stack.pop();
       return true;
     }

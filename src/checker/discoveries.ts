@@ -3,6 +3,7 @@
  *
  * Properties of kind `eventually` do not depend on single states; liveness.ts judges them.
  */
+import { aBoolean, checkedAnswer } from '../kernel/user-calls.ts';
 import type { Model, ModelProperty } from './model.ts';
 
 /** The first state that decides about a property of kind `always` or `sometimes`. */
@@ -30,7 +31,9 @@ export class Discoveries<State> {
   /** Judges a state that was met for the first time. */
   judge(state: State, number: number): void {
     for (const property of this.open) {
-      if (property.holds(state) === (property.kind === 'always')) continue;
+      const holds = property.holds(state);
+      if (typeof holds !== 'boolean') checkedAnswer(`\`holds\` of the property "${property.name}"`, holds, aBoolean);
+      if (holds === (property.kind === 'always')) continue;
       const kind = property.kind === 'always' ? 'violation' : 'witness';
       this.found.push({ property: property.name, kind, state: number });
       this.open = this.open.filter((other) => other !== property);

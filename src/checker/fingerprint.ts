@@ -7,8 +7,9 @@
  * ninety thousand for twenty million states. A checker that finds nothing is right except for such collisions.
  */
 import type { Model } from './model.ts';
-import { writeState } from './state-words.ts';
+import { changedState, writeState } from './state-words.ts';
 import { CanonicalWords } from './symmetry.ts';
+import type { VisitedStates } from './visited-states.ts';
 import { WordWriter } from './words.ts';
 
 /** A hash of a list of words; the result of the latest call is in `low` and `high`. */
@@ -84,5 +85,14 @@ export class Fingerprints<State> {
     }
     if (tag !== undefined) this.words.word(tag);
     this.#hash.of(this.words);
+  }
+
+  /** Throws unless a visited state still has the fingerprint with which it was met. */
+  confirm(state: State, visited: VisitedStates, number: number, tag?: number): void {
+    if (this.#model.immutable === true) return;
+    this.take(state, tag);
+    if (visited.matches(number, this.low, this.high)) return;
+    const restoring = this.#model.restore === undefined ? '' : '`restore` does not undo `fingerprint`, or ';
+    throw changedState(`${restoring}\`next\`, \`actions\`, \`holds\` or \`fingerprint\` of the model`);
   }
 }

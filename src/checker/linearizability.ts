@@ -8,6 +8,7 @@
  * histories out of runs, src/checker/actors keeps them in the states of a model.
  */
 import { assert, assertInteger } from '../kernel/assert.ts';
+import { aBoolean, aString, isObject, withCheckedCalls } from '../kernel/user-calls.ts';
 import { searchOrder } from './linearization-search.ts';
 import { joinedOrder, orderWithin, topologicalPositions } from './precedence.ts';
 
@@ -66,14 +67,24 @@ export type Linearization<Result> =
     }
   | { readonly verdict: 'unknown'; readonly because: string };
 
+const specificationAnswers = {
+  apply: { words: '{ state, result }', accepts: (answer: unknown) => isObject(answer) && 'state' in answer },
+  // All objects would give the same text.
+  key: { words: aString.words, accepts: (answer: unknown) => answer !== undefined && String(answer) !== String({}) },
+  sameResult: aBoolean,
+  onlyReads: undefined,
+  objectOf: undefined,
+};
+
 /**
  * Looks for an order that explains the history: Wing & Gong's search (1993) with Lowe's memoization of
  * what was tried (2017). The problem is NP-complete (Gibbons & Korach 1997), hence the bound. An operation
  * that is `after` a pending one, or after itself through others, is a contradiction and an assertion.
  */
 export function linearize<State, Operation, Result>(
-  request: LinearizationRequest<State, Operation, Result>,
+  given: LinearizationRequest<State, Operation, Result>,
 ): Linearization<Result> {
+  const request = withCheckedCalls('the specification', given, specificationAnswers);
   const { operations, stepsMax } = request;
   assertInteger(stepsMax, 'stepsMax', 1, Number.MAX_SAFE_INTEGER);
   for (const { after } of operations) {

@@ -6,7 +6,9 @@
  * may come next name it exactly: a memory of (those, state) takes the place of Lowe's bit set, and
  * stays short in long histories. Iterative and bounded by steps; linearizability.ts says what for.
  */
+import { isObject } from '../kernel/user-calls.ts';
 import type { HistoricOperation, LinearizationRequest, SequentialSpecification } from './linearizability.ts';
+import { changedState } from './state-words.ts';
 
 /** Steps between two checks for cancellation. */
 const stepsBetweenAsking = 256;
@@ -116,6 +118,7 @@ function movesFrom<State, Operation, Result>(
   for (const [rank, index] of ready.entries()) {
     const { operation, result } = operations[index]!;
     const next = apply(state, operation);
+    if (isObject(state) && String(key(state)) !== String(stateKey)) throw changedState('`apply` of the specification');
     if (result !== undefined && !sameResult(result, next.result)) {
       refused.push({ index, expected: next.result });
       continue;

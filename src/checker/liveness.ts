@@ -91,6 +91,7 @@ export class LivenessSearch<State, Action> {
   }
 
   #leave(frame: Frame<State, Action>): void {
+    this.#fingerprints.confirm(frame.held!.state, this.visited, frame.number, frame.tag);
     this.#onStack.delete(frame.number);
     this.#stack.pop();
   }

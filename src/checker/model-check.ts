@@ -89,7 +89,11 @@ export class ModelCheck<State, Action> {
   #pathToCrash(): ModelPath<State, Action> | null {
     const { leaving, end, visited } = this.#exploration;
     if (end !== null || leaving === null) return null;
-    return pathTo(this.#model, visited, leaving);
+    try {
+      return pathTo(this.#model, visited, leaving);
+    } catch {
+      return null; // A model that changes its states may not find the path again.
+    }
   }
 
   /** Whether any property fails, and otherwise whether all of them hold. */

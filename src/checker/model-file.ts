@@ -6,6 +6,8 @@
  * nothing and explores nothing.
  */
 import { assert } from '../kernel/assert.ts';
+import { anObject, callUser } from '../kernel/user-calls.ts';
+import { checkedModel } from './checked-model.ts';
 import type { Model } from './model.ts';
 
 /** A number, a switch or a word that a model can be built with. */
@@ -47,14 +49,16 @@ export interface ModelDeclaration<State, Action, Declared extends Parameters> {
 export function defineModel<State, Action, const Declared extends Parameters>(
   declaration: ModelDeclaration<State, Action, Declared>,
 ): ModelDefinition<State, Action, Declared> {
-  const { name, about, parameters } = declaration;
+  const { name, about } = declaration;
+  // A model without parameters may leave them out.
+  const parameters = { ...declaration.parameters };
   assert(/^[a-z][a-z0-9]*(?:-[a-z0-9]+)*$/u.test(name), `a model's name is lower-case words with hyphens, got "${name}"`);
   return {
     kind: 'orrery-model',
     name,
     about,
     parameters,
-    build: (values) => ({ ...declaration.build(values), name, about }),
+    build: (values) => checkedModel({ ...callUser('`build`', () => declaration.build(values), anObject), name, about }),
   };
 }
 

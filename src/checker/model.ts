@@ -16,6 +16,8 @@ export interface Model<State, Action> {
   readonly about: string;
   /** What a verdict rests on, such as an intruder's budgets. Each sentence is printed above the verdicts. */
   readonly assumptions?: readonly string[];
+  /** Promises that no function changes a state in place. The checker then saves the time of looking for that. */
+  readonly immutable?: boolean;
 
   /** The states in which it may begin; at least one. */
   init(): readonly State[];

@@ -6,6 +6,7 @@
  */
 import { assert } from '../kernel/assert.ts';
 import type { Model, ModelPath, ModelStep } from './model.ts';
+import { contentsOf } from './state-words.ts';
 import type { VisitedStates } from './visited-states.ts';
 
 /** The path along which the state of this number was first reached. */
@@ -74,8 +75,8 @@ export function pathNumbers(text: string): readonly number[] | null {
 /** A state as named parts: the model's own words, or its fields. */
 export function describeState<State>(model: Model<State, unknown>, state: State): Readonly<Record<string, string>> {
   if (model.describe !== undefined) return model.describe(state);
-  if (typeof state !== 'object' || state === null || Array.isArray(state)) return { state: JSON.stringify(state) };
-  return Object.fromEntries(Object.entries(state).map(([name, part]) => [name, JSON.stringify(part)]));
+  if (typeof state !== 'object' || state === null || Array.isArray(state)) return { state: contentsOf(state) };
+  return Object.fromEntries(Object.entries(state).map(([name, part]) => [name, contentsOf(part)]));
 }
 
 /** A part of a state that a step changed; a part that is missing before or after is empty. */

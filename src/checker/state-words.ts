@@ -1,11 +1,33 @@
 /** The words by which a model tells its states apart: its own, or those of the canonical bytes. */
 import { encode } from '../kernel/codec.ts';
 import type { Value } from '../kernel/codec.ts';
+import { namingField } from '../kernel/plain-values.ts';
+import { UserMistake } from '../kernel/user-calls.ts';
 import type { Model } from './model.ts';
 import type { WordWriter } from './words.ts';
 
 /** Appends the words of `state`. Throws `InvariantViolation` for a state without bytes of its own. */
 export function writeState<State>(model: Model<State, unknown>, state: State, words: WordWriter): void {
-  if (model.fingerprint === undefined) words.bytes(encode(state as Value));
+  if (model.fingerprint === undefined) words.bytes(bytesOf(state));
   else model.fingerprint(state, words);
+}
+
+function bytesOf(state: unknown): Uint8Array {
+  try {
+    return encode(state as Value);
+  } catch (error) {
+    throw namingField(error, state, 'state', ', or give the model a `fingerprint`');
+  }
+}
+
+/** A state or a part of one as JSON, with the contents of its maps and sets. */
+export function contentsOf(state: unknown): string {
+  return JSON.stringify(state, (_, part: unknown) => {
+    if (part instanceof Map || part instanceof Set) return [...part];
+    return typeof part === 'bigint' ? String(part) : part;
+  });
+}
+
+export function changedState(what: string): UserMistake {
+  return new UserMistake(`${what} changed a state in place: change a copy, such as structuredClone(state)`);
 }

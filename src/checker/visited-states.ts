@@ -68,6 +68,12 @@ export class VisitedStates {
     return number;
   }
 
+  /** Whether the state of this number has this fingerprint. */
+  matches(number: number, low: number, high: number): boolean {
+    const block = this.#blocks[number >>> blockBits]!;
+    return block.low[number & blockMask] === low && block.high[number & blockMask] === high;
+  }
+
   /** The state from which this one was first reached; negative for an initial state. */
   parentOf(number: number): number {
     return this.#blocks[number >>> blockBits]!.parent[number & blockMask]!;

@@ -8,6 +8,7 @@
 import type { Value, ValueMap } from './codec.ts';
 import type { NodeId } from './ids.ts';
 import type { Micros } from './time.ts';
+import { callUser, isPromise, UserMistake, valueWords } from './user-calls.ts';
 
 /** One fact that a node or the world observed. */
 export interface Observation {
@@ -46,6 +47,13 @@ export interface Outcome {
 }
 
 export type PropertyKind = 'always' | 'sometimes' | 'eventually';
+
+/** Throws for a kind that is mistyped, under which a property would never be judged. */
+export function checkKind(name: string, kind: unknown): void {
+  if (kind === 'always' || kind === 'sometimes' || kind === 'eventually') return;
+  const remedy = "write 'always', 'sometimes' or 'eventually'";
+  throw new UserMistake(`\`kind\` of the property "${name}" is ${valueWords(kind)}: ${remedy}`);
+}
 
 export interface Property<State extends Value = Value> {
   /** The property as a sentence, as scenarios and verdicts show it. */
@@ -96,6 +104,10 @@ export class PropertyFailed extends Error {
   override readonly name = 'PropertyFailed';
 }
 
+/** The first state of a property. Throws `UserMistake`. */
+export const startOf = (property: Property): Value =>
+  callUser(`\`start\` of the property "${property.name}"`, () => property.start()) ?? null;
+
 /** Applies a property to an observation. Throws `PropertyFailed`. */
 export function outcomeOf(property: Property, state: Value, observation: Observation): Outcome {
   let outcome: Outcome;
@@ -105,7 +117,13 @@ export function outcomeOf(property: Property, state: Value, observation: Observa
     throw new PropertyFailed(`its \`observe\` threw at an observation "${observation.kind}"`, { cause: error });
   }
   // A forgotten `return` or an `async` in user code would otherwise hide every violation.
-  if (typeof outcome === 'object' && outcome !== null && 'applies' in outcome) return outcome;
+  if (typeof outcome === 'object' && outcome !== null && 'applies' in outcome) {
+    if (typeof outcome.holds === 'boolean') return outcome;
+    if (!isPromise(outcome.holds)) return { ...outcome, holds: Boolean(outcome.holds) };
+  }
+  if (isPromise(outcome) || isPromise(outcome?.holds)) {
+    throw new PropertyFailed(`its \`observe\` gave a promise for an observation "${observation.kind}": leave out \`async\``);
+  }
   const given = `its \`observe\` gave ${String(outcome)} for an observation "${observation.kind}"`;
   throw new PropertyFailed(`${given}, and has to return satisfied, unmet, irrelevant or violated(…)`);
 }

@@ -124,7 +124,7 @@ describe('orrery check', () => {
   it('ends with 21 where the model throws, and says where', async () => {
     const { exitCode, results } = await orrery(['check', counterFile(temporaryFolder()), '--set', 'loud=true', '--quiet']);
     expect(exitCode).toBe(21);
-    expect(results).toContain('The model threw: Error: too loud');
+    expect(results).toContainEqual(expect.stringMatching(/^The model threw: Error: too loud at counter.ts:.*, in `\w+` of/u));
     expect(results).toContain('  3  add one  →  count: 2 → 3');
     expect(results.at(-1)).toMatch(/^check=crash model=counter unique=4 /u);
   });
@@ -132,7 +132,11 @@ describe('orrery check', () => {
   it('ends with 21 where the model throws while it is told, or gives other answers when asked again', async () => {
     const throwing = counterFile(temporaryFolder(), 'describe: () => { throw new Error("no words"); },');
     expect(await orrery(['check', throwing, '--quiet'])).toMatchObject({
-      exitCode: 21, results: ['', 'The model threw: Error: no words', expect.stringMatching(/^check=crash model=counter unique=4 /u)],
+      exitCode: 21,
+      results: [
+        '', expect.stringMatching(/^The model threw: Error: no words .* in `describe` of the model$/u),
+        expect.stringMatching(/^check=crash model=counter unique=4 /u),
+      ],
     });
     let fickle = 'next: (state) => { globalThis.asked = (globalThis.asked ?? 0) + 1; return globalThis.asked > 6 ? null : state + 1; },';
     fickle = (await orrery(['check', counterFile(temporaryFolder(), fickle), '--quiet'])).results.join('\n');

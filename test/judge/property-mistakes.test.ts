@@ -26,7 +26,7 @@ it.each<[string, Partial<Property>, string]>([
   ['null', returning(null), 'its `observe` gave null for an observation "seen", and has to return satisfied, unmet, irrelevant or'],
   ['nothing', returning(undefined), 'its `observe` gave undefined'],
   ['yes or no', returning(false), 'its `observe` gave false'],
-  ['a promise', returning(Promise.resolve(satisfied)), 'its `observe` gave [object Promise]'],
+  ['a promise', returning(Promise.resolve(satisfied)), 'its `observe` gave a promise'],
   ['an error', { observe: (_, { data }) => (data['a'] as unknown as { b: never }).b },
     'its `observe` threw at an observation "seen": TypeError: Cannot'],
   ['an error at the start', { start: () => { throw new Error('no state'); } }, 'its `start` threw: Error: no state'],

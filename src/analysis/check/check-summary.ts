@@ -79,7 +79,8 @@ export function summarizeCheck(
   try {
     return { ...counted, ...findingsOf(loaded, done, of) };
   } catch (error) {
-    return { ...counted, check: 'crash', properties: [], crash: { message: messageOf(error), path: null } };
+    const message = messageOf(done.check.crash?.error ?? error);
+    return { ...counted, check: 'crash', properties: [], crash: { message, path: null } };
   }
 }
 

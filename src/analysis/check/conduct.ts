@@ -10,6 +10,7 @@ import { ModelCheck } from '../../checker/model-check.ts';
 import { reductionMistake } from '../../checker/reduction-check.ts';
 import { refusalsOf } from '../../checker/refusals.ts';
 import { symmetryMistake } from '../../checker/symmetry-check.ts';
+import { UserMistake } from '../../kernel/user-calls.ts';
 
 export interface CheckRequest {
   readonly order: 'bfs' | 'dfs';
@@ -82,14 +83,20 @@ function begin(
   try {
     return new ModelCheck(model, order, options);
   } catch (error) {
+    if (error instanceof UserMistake && error.cause === undefined) return error.message;
     return `${model.name} throws in its initial states: ${messageOf(error)}`;
   }
 }
 
 /** The first line of what a model threw, which may be anything. */
 export function messageOf(error: unknown): string {
+  // The result follows "The model threw:".
+  if (error instanceof UserMistake) return error.message.split('\n')[0]!.replace(/^(.*?) threw (.*)$/u, '$2, in $1');
   return (error instanceof Error ? `${error.name}: ${error.message}` : String(error)).split('\n')[0]!;
 }
+
+/** Whether an exploration meets this exception too. */
+const isExplored = ({ cause, message }: UserMistake): boolean => cause !== undefined && !message.startsWith('`renamed`');
 
 /** Errors that sampling finds in the requested symmetry and reduction. */
 function mistakesOf(model: Model<unknown, unknown>, { symmetry, reduction }: ExplorationOptions): readonly string[] {
@@ -100,7 +107,9 @@ function mistakesOf(model: Model<unknown, unknown>, { symmetry, reduction }: Exp
       ...(inSymmetry === null ? [] : [`the symmetry of ${model.name} is invalid: ${inSymmetry}`]),
       ...(inReduction === null ? [] : [`the reduction of ${model.name} is wrong: ${inReduction}`]),
     ];
-  } catch {
+  } catch (error) {
+    // A wrong answer may not occur again, as that of `renamed` beside a `fingerprintRenamed`.
+    if (error instanceof UserMistake && !isExplored(error)) return [error.message];
     // The exploration reports a model that throws, because it knows the path to the exception.
     return [];
   }

@@ -9,6 +9,7 @@
 import type { Model, ModelProperty } from '../model.ts';
 import { SymbolicPrimitives } from '../../crypto/symbolic/primitives.ts';
 import { usesVault } from '../../crypto/vault.ts';
+import { checkKind } from '../../kernel/properties.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { describeState, textOfMove } from './action-text.ts';
 import { FrameTable, Inboxes } from './network.ts';
@@ -143,6 +144,7 @@ export class ActorSystem {
 /** The invariants of the roles and their protocols. */
 function promisedBy({ nodes }: CheckedSystem): Property[] {
   const promised = nodes.flatMap(({ role }) => [role, ...role.protocols].flatMap(({ invariants }) => invariants ?? []));
+  for (const { name, kind } of promised) checkKind(name, kind);
   return [...new Set(promised)].filter(({ kind }) => kind === 'always');
 }
 
@@ -168,6 +170,7 @@ export function actorModel(declared: CheckedSystem): ActorModel {
   const { within } = declared;
   const symmetry = symmetryOf(system);
   return {
+    immutable: true,
     init: () => system.first(),
     actions: (state) => system.actions(state),
     next: (state, action) => system.next(state, action),

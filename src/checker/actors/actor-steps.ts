@@ -12,6 +12,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import { prepareMachine, startStep, stepStamped } from '../../host/step.ts';
 import type { Snapshot, StepCommand } from '../../host/stepper/stepper.ts';
+import { withOwnBytes, withOwnData } from '../../kernel/plain-values.ts';
 import { everyOutcome } from './choices.ts';
 import type { Choice, UniformValues } from './choices.ts';
 import { CheckRefused, refusalBehind } from './refused.ts';
@@ -59,7 +60,10 @@ export class ActorSteps {
   }
 
   #step(snapshot: Snapshot, event: InputEvent, dice: Dice) {
-    return stepStamped(this.#role, this.#node, snapshot, this.#stamped(event, dice));
+    // Other states share the context and the event, and bytes cannot be frozen.
+    const context = withOwnBytes(snapshot.context);
+    const before = context === snapshot.context ? snapshot : { ...snapshot, context };
+    return stepStamped(this.#role, this.#node, before, this.#stamped(withOwnData(event), dice));
   }
 
   #everyOutcome(take: (newDice: () => Dice) => Taken): readonly StepOutcome[] {

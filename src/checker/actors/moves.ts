@@ -7,6 +7,8 @@
  * in Stateright), unless others wait behind it.
  */
 import type { InputEvent } from '../../kernel/contract.ts';
+import { copyOf } from '../../kernel/plain-values.ts';
+import { anArray, callUser } from '../../kernel/user-calls.ts';
 import type { Inboxes } from './network.ts';
 import { unborn, withSaved } from './node-states.ts';
 import type { NodeState, NodeStates } from './node-states.ts';
@@ -119,7 +121,9 @@ export class NodeMoves {
 
   #answers(before: NodeState, index: number): readonly NodeStep[] {
     const { task, key, input } = before.tasks[index]!;
-    const answers = this.#shared.system.computes?.[task]?.(input, this.#node.id);
+    const declared = this.#shared.system.computes?.[task];
+    const what = `\`computes\` of the task ${task}`;
+    const answers = declared && callUser(what, () => declared(copyOf(input), this.#node.id), anArray);
     if (answers === undefined) throw new CheckRefused(`the task ${task} has no declared answers: computes: { '${task}': … }`);
     const after = { ...before, tasks: before.tasks.toSpliced(index, 1) };
     const eventOf = (answer: TaskAnswer): InputEvent => 'result' in answer

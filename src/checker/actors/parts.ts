@@ -12,6 +12,7 @@ import { WordHash } from '../fingerprint.ts';
 import { WordWriter } from '../words.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { Value } from '../../kernel/codec.ts';
+import { frozen, namingField } from '../../kernel/plain-values.ts';
 import { PairMemory } from './pair-memory.ts';
 
 /** The words of the thing that is looked up. */
@@ -25,15 +26,21 @@ function numberOfWritten<Thing>(things: PairMemory<Thing>, thing: Thing): number
   return known < 0 ? things.keep(hash.low, hash.high, thing) : known;
 }
 
-/** Plain values by their canonical bytes (kernel/codec). A value must not change after it was numbered. */
+/** Plain values by their canonical bytes (kernel/codec). Many states share a value, so it is frozen. */
 export class PartTable {
   readonly #values = new PairMemory<Value>();
 
   /** The number of a value. Throws an assertion for what has no canonical bytes. */
   numberOf(value: Value): number {
     written.clear();
-    written.bytes(encode(value));
-    return numberOfWritten(this.#values, value);
+    try {
+      written.bytes(encode(value));
+    } catch (error) {
+      throw namingField(error, value, 'state');
+    }
+    const number = numberOfWritten(this.#values, value);
+    frozen(this.#values.at(number), 'state');
+    return number;
   }
 
   valueOf(number: number): Value {

@@ -7,7 +7,8 @@
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { placeOfThrown, wordsOfThrown } from '../../host/thrown-words.ts';
 import { looksLike } from '../../kernel/misspelt.ts';
-import { outcomeOf, PropertyFailed } from '../../kernel/properties.ts';
+import { copyOf } from '../../kernel/plain-values.ts';
+import { outcomeOf, PropertyFailed, startOf } from '../../kernel/properties.ts';
 import type { Observation, Outcome, Property } from '../../kernel/properties.ts';
 import { isWorldKind, worldKinds } from '../../kernel/world-kinds.ts';
 import { PairMemory } from './pair-memory.ts';
@@ -54,7 +55,7 @@ export class Promises {
 
   /** The numbers with which a path begins, one per property. */
   first(): number[] {
-    return this.properties.map((property, index) => this.#states[index]!.numberOf({ open: property.start() }));
+    return this.properties.map((property, index) => this.#states[index]!.numberOf({ open: startOf(property) }));
   }
 
   /** The number of an observation; undefined when no property looks at its kind. */
@@ -98,7 +99,7 @@ export class Promises {
     const { node, kind, data } = this.observationOf(number);
     if ('settled' in before || !property.watches.includes(kind)) return state;
     const { id, role } = this.#nodes[node]!;
-    const observation: Observation = { sequence: 0, at: 0, node: id, role: role.name, honest: true, kind, data };
+    const observation: Observation = { sequence: 0, at: 0, node: id, role: role.name, honest: true, kind, data: copyOf(data) };
     // A property changes its state in place, and this one belongs to all states that share it.
     const open = structuredClone(before.open) as Value;
     const outcome = this.#ask(property, open, observation);

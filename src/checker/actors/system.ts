@@ -11,7 +11,9 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { editDistance } from '../../kernel/misspelt.ts';
 import type { Property, PropertyKind } from '../../kernel/properties.ts';
+import { warnOnce } from '../../kernel/user-calls.ts';
 import type { FrameStatement } from '../../protocols/signed-frames.ts';
 import type { UniformValues } from './choices.ts';
 
@@ -130,6 +132,10 @@ export function nodesOf(populations: readonly Population[], sections: Readonly<R
   const ids = (role: string) => Array.from({ length: counts[role] ?? 0 }, (_, index) => makeNodeId(role, index));
   return populations.flatMap(({ role }) => {
     const known = Object.fromEntries(role.knows.map((name) => [name, ids(name)]));
+    for (const name of role.knows.filter((other) => !(other in counts))) {
+      const meant = Object.keys(counts).find((other) => editDistance(name, other) <= 2);
+      if (meant !== undefined) warnOnce(`the role ${role.name} knows "${name}", which has no nodes: did you mean "${meant}"?`);
+    }
     const keys = [...role.protocols, role].flatMap(({ section }) => (section === undefined ? [] : [section.key]));
     for (const key of keys) assert(key in sections, `the nodes of ${role.name} need the section "${key}"`);
     const config = { counts, known, ...Object.fromEntries(keys.map((key) => [key, sections[key]!])) };

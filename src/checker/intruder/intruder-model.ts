@@ -22,6 +22,7 @@ export function intruderModel(declared: IntrudedSystem): IntruderModel {
   refuseKeyless(states);
   return {
     assumptions: assumptionsOf(declared),
+    immutable: true,
     init: () => states.first(),
     actions: (state) => states.actions(state),
     next: (state, action) => states.next(state, action),

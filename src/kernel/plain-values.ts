@@ -1,0 +1,108 @@
+/** Copies and freezes plain values, so that a change in place by a user's code reaches no other node or state. */
+import { limits } from './limits.ts';
+import { isObject, UserMistake, valueWords } from './user-calls.ts';
+
+function isPlainObject(value: object): boolean {
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype === Object.prototype || prototype === null;
+}
+
+/** A new array or object with `change` applied to each part. Bytes are copied, and instances of classes are kept. */
+function mapped<Given>(value: Given, change: (part: unknown) => unknown): Given;
+function mapped(value: unknown, change: (part: unknown) => unknown): unknown {
+  // Buffer's own `slice` shares its memory.
+  if (value instanceof Uint8Array) return Uint8Array.prototype.slice.call(value);
+  if (Array.isArray(value)) return value.map(change);
+  if (!isObject(value) || !isPlainObject(value)) return value;
+  const copy = { ...value };
+  for (const key in copy) if (typeof copy[key] === 'object') copy[key] = change(copy[key]);
+  return copy;
+}
+
+/** A deep copy. Parts that nest too deep to be encoded are shared, so that a cycle ends. */
+export const copyOf = <Given>(value: Given): Given => copyAt(value, 0);
+
+function copyAt<Given>(value: Given, depth: number): Given {
+  if (typeof value !== 'object' || depth > limits.valueDepthMax) return value;
+  return mapped(value, (part) => copyAt(part, depth + 1));
+}
+
+/** A deep copy that shares the frozen parts. */
+export function copyOfUnfrozen<Given>(value: Given): Given {
+  return Object.isFrozen(value) ? value : mapped(value, copyOfUnfrozen);
+}
+
+/** An event with a copy of the data that its sender, a disk or a cache of results may hold too. */
+export function withOwnData<Event extends object>(event: Event): Event {
+  if ('message' in event) return { ...event, message: copyOf(event.message) };
+  if ('records' in event) return { ...event, records: copyOf(event.records) };
+  if ('results' in event) return { ...event, results: copyOf(event.results) };
+  return 'result' in event ? { ...event, result: copyOf(event.result) } : event;
+}
+
+/** The frozen arrays and objects that hold bytes at any depth. Bytes cannot be frozen. */
+const byteHolders = new WeakSet<object>();
+
+const holdsBytes = (value: unknown): boolean =>
+  isObject(value) && (value instanceof Uint8Array || byteHolders.has(value));
+
+/**
+ * Freezes a plain value in depth, so that a change in place throws. Frozen parts are skipped: a step pays for what is
+ * new. `field` names the value in the error about one that is not plain.
+ */
+export function frozen<Given>(value: Given, field: string): Given {
+  if (!isObject(value)) {
+    if (!isPlainScalar(value)) throw new Error(notPlainWords(field, value));
+    return value;
+  }
+  if (value instanceof Uint8Array || Object.isFrozen(value)) return value;
+  let hasBytes = false;
+  if (Array.isArray(value)) {
+    for (const part of Object.values(value)) hasBytes = holdsBytes(frozen(part, field)) || hasBytes;
+  } else if (isPlainObject(value) || value.constructor?.name === 'Object') {
+    for (const key of Object.keys(value)) hasBytes = holdsBytes(frozen(value[key], key)) || hasBytes;
+  } else {
+    throw new Error(notPlainWords(field, value));
+  }
+  if (hasBytes) byteHolders.add(value);
+  return Object.freeze(value);
+}
+
+/** Like `frozen`, but the result has its own copy of all bytes. A value without bytes is not copied. */
+export function frozenWithOwnBytes<Given>(value: Given, field: string): Given {
+  return frozen(withOwnBytes(frozen(value, field)), field);
+}
+
+/** Copies the bytes of a frozen value, and the arrays and objects that lead to them. */
+export function withOwnBytes<Given>(value: Given): Given {
+  return holdsBytes(value) ? mapped(value, withOwnBytes) : value;
+}
+
+/** A BigInt may stay in a node's state, as long as nothing encodes it. */
+const isPlainScalar = (value: unknown): boolean => value !== undefined && typeof value !== 'function';
+
+function notPlainWords(field: string, value: unknown): string {
+  const remedy = typeof value === 'bigint'
+    ? 'convert it with Number(…) or String(…)'
+    : 'use plain objects, arrays, numbers, strings, booleans or null';
+  return `"${field}" holds ${valueWords(value)}, which cannot be stored: ${remedy}`;
+}
+
+/** Names the first field of a value that has no canonical encoding, with the remedy; undefined if there is none. */
+export function unencodableIn(value: unknown, path: string, depth = 0): string | undefined {
+  if (value === null || value instanceof Uint8Array || depth > limits.valueDepthMax) return undefined;
+  if (typeof value === 'number' || typeof value === 'string' || typeof value === 'boolean') return undefined;
+  if (!isObject(value) || !(Array.isArray(value) || isPlainObject(value))) return notPlainWords(path, value);
+  if (depth === limits.valueDepthMax) return `"${path}" nests too deep, or contains itself: flatten it`;
+  for (const [key, part] of Object.entries(value)) {
+    const found = unencodableIn(part, Array.isArray(value) ? `${path}[${key}]` : `${path}.${key}`, depth + 1);
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
+/** Replaces the error of an encoder by one that names the field of `value`, if a field is the cause. */
+export function namingField(error: unknown, value: unknown, path: string, remark = ''): unknown {
+  const found = unencodableIn(value, path);
+  return found === undefined ? error : new UserMistake(`${found}${remark}`, {}, { cause: error });
+}
