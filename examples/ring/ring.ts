@@ -251,7 +251,7 @@ function ringChart(starter: boolean) {
 
 // The two roles.
 
-const common = { protocols: [ringProtocol], knows: ['ring-starter', 'ring-member'], tasks: [] };
+const common = { immutable: true, protocols: [ringProtocol], knows: ['ring-starter', 'ring-member'], tasks: [] };
 
 export const ringStarter = defineRole({
   ...common,

@@ -20,6 +20,8 @@ import { merged } from '../kernel/merging.ts';
 import type { Property } from '../kernel/properties.ts';
 import type { RecoveryRule } from '../kernel/recovery.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
+import { anObject, checkedAnswer, warnOnce } from '../kernel/user-calls.ts';
+import type { Expected } from '../kernel/user-calls.ts';
 import { sealedKind } from '../kernel/vault.ts';
 import type { VaultCall, VaultCommand } from '../kernel/vault.ts';
 import type { Measure, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
@@ -66,6 +68,8 @@ export interface RoleDefinition {
    * clock read by any other role is an error.
    */
   readonly ticks?: boolean;
+  /** Promises that its code changes no message, record or observation in place, which saves copying them. */
+  readonly immutable?: boolean;
   /** Its buggify points (kernel/buggify) by name, each with what the role does there when it fires. */
   readonly buggifyPoints?: Readonly<Record<string, string>>;
   /** Invariants between its chart's states and its context; a step that violates one is a crash. */
@@ -187,6 +191,7 @@ export function act<Context extends object, Event extends { type: string }>(
 ): RoleAction<Context, Event> {
   const resolve = (_scope: unknown, snapshot: AnyMachineSnapshot, args: { context: Context; event: Event }) => {
     const effects = decide({ context: args.context, event: args.event });
+    if (isEmpty(effects)) checkEffects(effects);
     const context = contextAfter(args.context, effects);
     // Only the context changes, so the state value and its tags may be shared with the new snapshot.
     const next = context === undefined ? snapshot : { ...snapshot, context };
@@ -196,6 +201,24 @@ export function act<Context extends object, Event extends { type: string }>(
   assert(!isAsync, 'an action is `async`: actions must be synchronous; use `compute` for slow work');
   const neverCalled = () => assert(false, 'xstate resolves this action and never calls it');
   return Object.assign(neverCalled, { type: actType, decide, resolve, execute }) as unknown as RoleAction<Context, Event>;
+}
+
+const someEffects: Expected = {
+  words: '{ context, commands }, or {} to do nothing',
+  accepts: (effects) => effects !== undefined && effects !== null,
+};
+
+const isEmpty = (effects: Effects<object> | undefined): boolean =>
+  (effects?.wholeContext ?? effects?.context ?? effects?.commands) === undefined;
+
+/** Throws or warns where an action has returned something other than effects. */
+export function checkEffects(effects: Effects<object>): void {
+  checkedAnswer('an action', effects, someEffects);
+  for (const key in effects) {
+    if (key === 'context' || key === 'wholeContext' || key === 'commands') continue;
+    const found = Array.isArray(effects) ? 'an array' : `the key "${key}"`;
+    warnOnce(`an action returned ${found}, which has no effect: return ${someEffects.words}`);
+  }
 }
 
 const noCommands: readonly IssuedCommand[] = [];
@@ -218,7 +241,7 @@ export function raise<Context extends object, Event extends { type: string }>(
   make: (args: { context: Context; event: Event }) => { readonly type: Event['type'] },
 ): RoleAction<Context, Event> {
   const action = xstateRaise<Context, Event, Event, undefined, never, never>(({ context, event }) => {
-    return stampedLike(stampOf(event), make({ context, event })) as unknown as Event;
+    return stampedLike(stampOf(event), checkedAnswer('the function of `raise`', make({ context, event }), anObject)) as unknown as Event;
   });
   return action as RoleAction<Context, Event>;
 }

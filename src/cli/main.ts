@@ -64,7 +64,7 @@ export function exitCodeOf(error: unknown, argv: readonly string[], terminal: Te
     return exitCodes.invalid;
   }
   // FolderRefused is known by its name, because importing it would load more modules for --help.
-  const isRefusal = error instanceof CommandRefused || error.name === 'FolderRefused';
+  const isRefusal = error instanceof CommandRefused || error.name === 'FolderRefused' || 'isUserMistake' in error;
   const reason = isRefusal ? error.message : diskErrorWords(error);
   if (reason === undefined) return internalError(error, terminal);
   terminal.words(`orrery: ${reason}`);

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { accelerationLines } from '../judge/acceleration.ts';
+import { headingOf } from '../judge/verdict.ts';
 import { counted, grouped, shellWord } from '../kernel/plain-words.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { ExpectationResult, RunResult } from '../run/result.ts';
@@ -30,7 +31,7 @@ export function summaryLines(result: RunResult, file: string, flags: RunFlags): 
   return [
     ...(details.length === 0 ? [] : ['', ...details].map(plain)),
     plain(''),
-    { text: `${verdict.toUpperCase()}  ${scenario}, seed ${seed}`, style: verdictStyle(verdict) },
+    { text: `${headingOf(verdict, result.verdict.findings)}  ${scenario}, seed ${seed}`, style: verdictStyle(verdict) },
     ...expectationLines(result),
     ...outcomeLines(result, flags).map(plain),
     ...[...commands, ...nextCommands(result, file, flags)]

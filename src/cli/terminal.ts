@@ -39,6 +39,8 @@ export interface Terminal {
 
 /** The terminal of this process. The first Ctrl-C interrupts; a second one ends the process at once. */
 export function processTerminal(): Terminal {
+  // Orrery does not use the console, so all that it prints comes from users' code.
+  Object.assign(console, new console.Console(process.stderr));
   const interruption = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) handleSignal(signal, () => interruption.abort());
   for (const stream of [process.stdout, process.stderr]) stream.on('error', handleOutputError);

@@ -9,6 +9,7 @@ import { present } from '../kernel/assert.ts';
 import { BlobStore, forEachBlobRef } from '../kernel/blobs.ts';
 import type { BlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
+import { UserMistake } from '../kernel/user-calls.ts';
 import { BackendUnavailable } from '../ml/backend.ts';
 import { useDenseModule } from '../ml/training/kernel-memory.ts';
 import { BlobGarbage, computeThreadIntervals } from './blob-garbage.ts';
@@ -28,6 +29,8 @@ import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
 const port = present(parentPort, 'the port of a compute thread');
 const { roleFiles, roleNames, servesOneNode = false, line, servesSimulations, denseModule } = workerData as ThreadData;
 const tell = (message: FromThread): void => port.postMessage(message);
+// Standard output is for results, so what a user's task prints goes to standard error.
+if (roleFiles.length > 0) Object.assign(console, new console.Console(process.stderr));
 const garbage = new BlobGarbage(computeThreadIntervals);
 if (denseModule !== undefined) useDenseModule(denseModule);
 
@@ -95,7 +98,8 @@ port.on('message', (message: ToThread) => {
       if (servesSimulations) garbage.count([...message.blobs, ...made]);
     },
     (error: unknown) => {
-      const words = `the task ${message.task} threw: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`;
+      const thrown = error instanceof Error ? (error.stack ?? error.message) : String(error);
+      const words = error instanceof UserMistake ? error.message : `the task ${message.task} threw: ${thrown}`;
       tell({ kind: 'threw', number: message.number, words });
     },
   );

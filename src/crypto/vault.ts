@@ -9,6 +9,7 @@ import type { Value, ValueMap } from '../kernel/codec.ts';
 import { compareText } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { TaskContext } from '../kernel/tasks.ts';
+import { asyncMistake, isPromise } from '../kernel/user-calls.ts';
 import { sessionPrefix } from '../kernel/vault.ts';
 import type { Handle, VaultCommand, VaultEvent } from '../kernel/vault.ts';
 import { ActRefused, forgetEntries, keepPrivate } from './acts.ts';
@@ -133,7 +134,9 @@ export class Vault {
       const act = this.#acts.get(name);
       if (act === undefined) throw new InvariantViolation(`role ${this.#code.name} called the act ${name}: add it to the role's \`acts\``);
       try {
-        results.push(act.run(input as never, context) ?? null);
+        const result = act.run(input as never, context) ?? null;
+        if (isPromise(result)) throw asyncMistake(`the act ${name}`);
+        results.push(result);
       } catch (error) {
         if (!(error instanceof ActRefused)) throw error;
         return { type: 'vaultRefused', ticket, call: results.length, reason: error.message };

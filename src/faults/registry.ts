@@ -4,6 +4,9 @@
  * Their order is that of the keys in a scenario's schema.
  */
 import { assert } from '../kernel/assert.ts';
+import { copyOf } from '../kernel/plain-values.ts';
+import { aBoolean, anObject, aValue, warnOnce, withCheckedCalls } from '../kernel/user-calls.ts';
+import type { Expected } from '../kernel/user-calls.ts';
 import type { BasicEffect, FaultKind } from './define.ts';
 import { clock } from './kinds/clock.ts';
 import { compute } from './kinds/compute.ts';
@@ -57,8 +60,23 @@ function unknownKind(effect: BasicEffect): AnyFaultKind {
 /** Adds a kind, which scenarios may use from then on; a role file may do so. One that was added under the same name is replaced. */
 export function addFaultKind<Effect extends BasicEffect, Words>(kind: FaultKind<Effect, Words>): void {
   assert(!builtinKinds.some(({ name }) => name === kind.name), () => `the kind of fault "${kind.name}" is built in`);
+  const aHit: Expected = {
+    words: aBoolean.words,
+    accepts(answer) {
+      // The world may report the hit later, so such a kind can be right.
+      if (!aBoolean.accepts(answer)) warnOnce(`\`strike\` of the fault kind ${kind.name} counts no hit: return true or false`);
+      return true;
+    },
+  };
+  const answers = {
+    schema: aValue, read: anObject, write: aValue, strike: aHit, relieve: undefined, frames: anObject,
+    tell: undefined, nameFor: undefined, names: undefined, isOver: undefined, load: undefined, liveRefusal: undefined,
+  };
+  // The first argument is the effect, which every strike and every run of a hunt share.
+  const ownEffect = (given: unknown, position: number): unknown => (position === 0 ? copyOf(given) : given);
+  const checked = withCheckedCalls(`the fault kind ${kind.name}`, kind, answers, ownEffect);
   // Only its own definition reads its effects, so they can be typed as built-in ones.
-  kinds.set(kind.name, kind as FaultKind<BasicEffect, unknown> as AnyFaultKind);
+  kinds.set(kind.name, checked as FaultKind<BasicEffect, unknown> as AnyFaultKind);
 }
 
 /** Removes an added kind, for example after a test. */

@@ -7,7 +7,7 @@
  */
 import type { Wrapping } from '../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../actors/define.ts';
-import { assert, InvariantViolation, present } from '../kernel/assert.ts';
+import { assert, InvariantViolation, present, unreachable } from '../kernel/assert.ts';
 import { ActRefused } from '../crypto/acts.ts';
 import { signatureBytes } from '../crypto/identity.ts';
 import { tagBytes } from '../crypto/primitives.ts';
@@ -17,9 +17,10 @@ import { fromHex, toHex } from '../kernel/bytes.ts';
 import { CanonicalWriter } from '../kernel/canonical-writer.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { ComputeCommand, Input, InputEvent, Message, SendCommand, Stamp } from '../kernel/contract.ts';
-import type { DrawKey, DrawsVersion } from '../kernel/draws.ts';
+import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
+import { copyOfUnfrozen, withOwnData } from '../kernel/plain-values.ts';
 import { sealedKind, sessionHandle, vaultRecord } from '../kernel/vault.ts';
 import type { SealedMessage, VaultCommand, VaultEvent } from '../kernel/vault.ts';
 import { bytesToSign, isSignatureText } from '../protocols/signed-frames.ts';
@@ -28,8 +29,10 @@ import type { Actor, ActorState, ActorStep } from './actor.ts';
 import { Destinations } from './destinations.ts';
 import type { Destination } from './destinations.ts';
 import { assertInline, envelopeBytes, isAsSigned, openedEvent, signedLate, Vocabulary } from './frames.ts';
-import type { BlobBounds, DeclaredKey, Frame, ReceivedFrame, SignStatement, Word } from './frames.ts';
+import type { BlobBounds, Frame, ReceivedFrame, SignStatement, Word } from './frames.ts';
+import type { Content, NodeSpecification, Opened } from './node-types.ts';
 import { endOperation } from './operations.ts';
+import { mistakeInCommands, ownCommands } from './own-commands.ts';
 import type { HostPorts, SignerPort } from './ports.ts';
 import { stepTwice } from './purity.ts';
 import { forgetReceived, isSealedMessage, openMessage, sealMessage } from './sealing.ts';
@@ -38,34 +41,7 @@ import type { ChartPosition } from './step.ts';
 import type { Snapshot, StampedEvent, StepCommand } from './stepper/stepper.ts';
 import { TimerTable } from './timers.ts';
 
-export interface NodeSpecification {
-  readonly id: NodeId;
-  readonly role: RoleDefinition;
-  readonly config: ValueMap;
-  /** Makes an adversary of the node. */
-  readonly wrapping?: Wrapping;
-  /** How the draws about its frames follow from their identities; 1 by default. */
-  readonly draws?: DrawsVersion | undefined;
-}
-
-/** What all frames of one message have in common. A step that sends it to many receivers works this out once. */
-interface Content {
-  readonly message: Message;
-  readonly word: Word;
-  readonly key: DeclaredKey;
-  readonly bytes: Uint8Array;
-  readonly blobBytes: number;
-  readonly urgent: boolean;
-  /** Whether its schema accepts it and its blobs are there; false where receivers are not of this process, and check it themselves. */
-  readonly isSound: boolean;
-}
-
-/** A sealed frame at its turn: the event of its message with that message's bytes, or `openFailed` with the reason. */
-export interface Opened {
-  readonly event: InputEvent;
-  readonly bytes?: Uint8Array;
-  readonly refusal?: string;
-}
+export type { NodeSpecification, Opened };
 
 const noBlobs = { blobBytes: 0, areThere: true };
 const messageWriter = new CanonicalWriter();
@@ -89,6 +65,8 @@ export class HostedNode implements ChartPosition {
   readonly vocabulary: Vocabulary;
   readonly #destinations: Destinations;
   readonly #pure: boolean;
+  /** Whether its code may change data in place, so that it must share none with its world. */
+  readonly #isolated: boolean;
   #sign: SignStatement | undefined;
   /** Its index in its world, as of a `Destination`. */
   #index: number | undefined;
@@ -111,6 +89,7 @@ export class HostedNode implements ChartPosition {
     this.vocabulary = Vocabulary.of(specification.role);
     this.#destinations = new Destinations(specification.id, root, specification.draws);
     this.#pure = pure;
+    this.#isolated = specification.isOwn === true && this.role.immutable !== true;
   }
 
   get #state(): ActorState | undefined {
@@ -197,7 +176,7 @@ export class HostedNode implements ChartPosition {
     const sequence = this.#ports.observer.input(this.id, input, messageBytes);
     if (this.plain) return this.step(stampedEvent(input), input.event.type, input.mono, sequence);
     const before = this.#state!;
-    const result = this.#pure ? this.#stepTwice(before, input) : this.#actor.step(this.id, before, input);
+    const result = this.#pure ? this.#stepTwice(before, input) : this.#actor.step(this.id, before, this.#given(input));
     this.#state = result.state;
     this.#carry(result.commands, input.mono, sequence);
     if (this.#ports.vault === undefined) return;
@@ -211,7 +190,8 @@ export class HostedNode implements ChartPosition {
   }
 
   /** What `handle` does for a plain node that is running, after its world has recorded the input itself. */
-  step(event: StampedEvent, type: string, mono: number, sequence: number): void {
+  step(stamped: StampedEvent, type: string, mono: number, sequence: number): void {
+    const event = this.#isolated ? withOwnData(stamped) : stamped;
     const steps = this.#steps!;
     const { compiled } = steps;
     if (compiled !== undefined && this.configuration === undefined) {
@@ -267,7 +247,11 @@ export class HostedNode implements ChartPosition {
   }
 
   #stepTwice(before: ActorState, input: Input): ActorStep {
-    return this.#takeTwice(input.event.type, before, () => this.#actor.step(this.id, before, input));
+    return this.#takeTwice(input.event.type, before, () => this.#actor.step(this.id, before, this.#given(input)));
+  }
+
+  #given(input: Input): Input {
+    return this.#isolated ? { ...input, event: withOwnData(input.event) } : input;
   }
 
   #takeTwice(event: string, before: ActorState | undefined, take: () => ActorStep): ActorStep {
@@ -318,6 +302,14 @@ export class HostedNode implements ChartPosition {
   }
 
   #carry(commands: readonly StepCommand[], mono: number, sequence: number): void {
+    try {
+      this.#carryAll(this.#isolated ? ownCommands(this.role, commands) : commands, mono, sequence);
+    } catch (error) {
+      throw mistakeInCommands(this.id, commands) ?? error;
+    }
+  }
+
+  #carryAll(commands: readonly StepCommand[], mono: number, sequence: number): void {
     let content: Content | undefined;
     for (let index = 0; index < commands.length; index += 1) {
       const command = commands[index]!;
@@ -372,6 +364,8 @@ export class HostedNode implements ChartPosition {
         observer.command(this.id, command, 0, undefined);
         this.#ports.owner?.answered(command.id, endOperation(this.#ports.vault, command));
         return true;
+      default:
+        return unreachable(command, 'command');
     }
   }
 
@@ -472,11 +466,16 @@ export class HostedNode implements ChartPosition {
     assertInline(message, () => `the ${message.kind} that ${this.id} sent`);
   }
 
+  /** Many runs may go on from one saved state. */
+  #unshared(actor: Value): Value {
+    return this.#isolated ? copyOfUnfrozen(actor) : actor;
+  }
+
   /** The node's complete state as a plain value. */
   save(): Value {
     return {
       incarnation: this.#incarnation,
-      actor: this.#state === undefined ? null : this.#actor.persist(this.#state),
+      actor: this.#state === undefined ? null : this.#unshared(this.#actor.persist(this.#state)),
       timers: this.timers.save(),
       occurrences: this.#destinations.save(),
       ...(this.#answers === undefined ? {} : { answers: [...this.#answers], inARow: this.#answersInARow, early: this.#awaitsRestored }),
@@ -490,7 +489,7 @@ export class HostedNode implements ChartPosition {
     this.#answersInARow = inARow;
     this.#awaitsRestored = early;
     this.#incarnation = state.incarnation;
-    this.#state = state.actor === null ? undefined : this.#actor.revive(state.actor);
+    this.#state = state.actor === null ? undefined : this.#actor.revive(this.#unshared(state.actor));
     this.timers.load(state.timers);
     this.#destinations.load(state.incarnation, state.occurrences);
   }

@@ -13,6 +13,8 @@ import { limits } from '../kernel/limits.ts';
 import { listenToBuggify } from '../kernel/buggify.ts';
 import type { ChartMarks, WatchedRole } from '../actors/chart/watched.ts';
 import type { ChartAgreement, ChartStates, RoleDefinition } from '../actors/define.ts';
+import { copyOf } from '../kernel/plain-values.ts';
+import { asyncMistake, isChangeOfFrozen, isObject, isPromise } from '../kernel/user-calls.ts';
 import { CompiledStepper } from './stepper/compiled.ts';
 import type { Configuration } from './stepper/configuration.ts';
 import { StepOutput } from './stepper/output.ts';
@@ -73,7 +75,9 @@ function named(error: unknown): unknown {
   const violation = error instanceof InvariantViolation;
   if (violation && 'node' in error.context) return error;
   const { node, role, event } = subject;
-  const words = violation ? error.message : wordsOfThrown(error);
+  const isUnexplained = isChangeOfFrozen(error) && !error.message.includes('in place');
+  const advice = isUnexplained ? 'a step changed its context or event in place: return new values; ' : '';
+  const words = violation ? error.message : `${advice}${wordsOfThrown(error)}`;
   const place = violation ? '' : placeOfThrown(error, linesOfRole);
   const context = { node, role, event };
   return new InvariantViolation(`${words} (node ${node}, role ${role}, event ${event})${place}`, context, { cause: error });
@@ -82,10 +86,25 @@ function named(error: unknown): unknown {
 function checkAgreements(agreements: readonly ChartAgreement[], states: unknown, context: unknown): void {
   for (let index = 0; index < agreements.length; index += 1) {
     const { name, holds } = agreements[index]!;
-    if (!holds(states as ChartStates, context as never)) {
+    const answer = holds(states as ChartStates, context as never);
+    if (answer === true) continue;
+    if (isPromise(answer)) throw named(asyncMistake(`the agreement "${name}"`));
+    if (!answer) {
       throw named(new InvariantViolation(`"${name}" does not hold after the step`));
     }
   }
+}
+
+/** The path to an async function in a chart. xstate takes its promise for true, or for an empty context. */
+function asyncPartOf(part: unknown, seen: Set<unknown>): string[] | undefined {
+  if (typeof part === 'function' && part.constructor.name === 'AsyncFunction') return [];
+  if ((typeof part !== 'function' && !isObject(part)) || ArrayBuffer.isView(part) || seen.has(part)) return undefined;
+  seen.add(part);
+  for (const [key, inner] of Object.entries(part)) {
+    const path = key === 'meta' || key === 'invoke' ? undefined : asyncPartOf(inner, seen);
+    if (path !== undefined) return [key, ...path];
+  }
+  return undefined;
 }
 
 let stopping = false;
@@ -119,6 +138,7 @@ export class RoleSteps {
   readonly #machine: AnyStateMachine;
   readonly #watch: ChartMarks | undefined;
   readonly #agreements: readonly ChartAgreement[] | undefined;
+  readonly #asyncPart: string | undefined;
   #chosen: StepperName | undefined;
   #stepper: Stepper | undefined;
   #compiled: CompiledStepper | undefined;
@@ -129,6 +149,8 @@ export class RoleSteps {
     this.#machine = role.machine;
     this.#watch = (role as Partial<WatchedRole>).watch;
     this.#agreements = role.agreements;
+    const { config, implementations: { guards, delays, actions } } = role.machine;
+    this.#asyncPart = asyncPartOf({ ...config, guards, delays, actions }, new Set())?.join('.');
   }
 
   static of(role: RoleDefinition): RoleSteps {
@@ -141,7 +163,13 @@ export class RoleSteps {
     this.#begin(input.self, 'start');
     if (stopping) stopBefore(this.#role, input.self, undefined, input);
     this.#watch?.started();
-    return this.#take((stepper) => stepper.start(input));
+    const { snapshot, commands } = this.#take((stepper) => {
+      if (this.#asyncPart !== undefined) throw asyncMistake(`\`${this.#asyncPart}\` of the chart`);
+      return stepper.start(input);
+    });
+    // A context that is written as an object would be shared by all nodes.
+    const isShared = typeof this.#machine.config.context === 'object';
+    return { snapshot: isShared ? { ...snapshot, context: copyOf(snapshot.context) } : snapshot, commands };
   }
 
   step(node: string, snapshot: Snapshot, event: StampedEvent): StepResult {

@@ -126,6 +126,40 @@ export function takeSubject(): StepSubject | undefined {
   return last;
 }
 
+/** What a log line says about the run that is advancing. */
+export interface RunClock {
+  readonly seed?: number;
+  readonly nowUs: () => number;
+}
+
+let clock: RunClock | undefined;
+
+/** Runs `advance`, during which log lines carry the time of `running`. */
+export function withRunClock<T>(running: RunClock, advance: () => T): T {
+  clock = running;
+  try {
+    return advance();
+  } finally {
+    clock = undefined;
+  }
+}
+
+/** The node whose step is under way, and the clock of its run. */
+export function stepUnderWay(): { readonly node: string | undefined; readonly clock: RunClock | undefined } {
+  return { node: subject?.node, clock };
+}
+
+/** Runs Orrery's own output, which may read clocks, in the middle of a step. */
+export function outsideOfStep(write: () => void): void {
+  const interrupted = subject;
+  subject = undefined;
+  try {
+    write();
+  } finally {
+    subject = interrupted;
+  }
+}
+
 /** Runs `step` with the tripwires armed for `who`. A trip is thrown even if the actor caught it. */
 export function guarded<T>(who: StepSubject, step: () => T): T {
   armTripwires(who);

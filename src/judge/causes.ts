@@ -63,6 +63,11 @@ export class CauseRing {
     this.#latest = sequence;
   }
 
+  /** The number of the latest input; 0 before there is one. */
+  get latest(): number {
+    return Math.max(0, this.#latest);
+  }
+
   #openChunk(): void {
     const isFull = (this.#chunks.length - 1) * chunkInputs >= this.#capacity;
     const oldest = isFull ? this.#chunks.shift() : undefined;

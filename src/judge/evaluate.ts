@@ -8,12 +8,14 @@
  */
 import { runEndedKind } from './measures.ts';
 import type { DeclaredFault, PropertyTally, RunEnd, Standing } from './tally.ts';
+import { concludedWords } from './verdict.ts';
 import type { Finding, VerdictClass } from './verdict.ts';
 import { assert, present } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { PropertyFailed, factOf, outcomeOf } from '../kernel/properties.ts';
+import { PropertyFailed, checkKind, factOf, outcomeOf } from '../kernel/properties.ts';
 import type { Fact, Observation, Outcome, Property } from '../kernel/properties.ts';
+import { checkedAnswer, UserMistake } from '../kernel/user-calls.ts';
 import { isWorldKind } from '../kernel/world-kinds.ts';
 
 /** A property that a scenario states; `breaks` says that this run must violate it. */
@@ -135,9 +137,12 @@ export class Evaluation {
   #newSlot(property: Property, stated: boolean, breaks: boolean): Slot {
     const slot = { property, stated, breaks, state: null, applied: 0, held: 0, expired: false, finding: null, standing: null };
     try {
-      return { ...slot, state: property.start() };
+      checkKind(property.name, property.kind);
+      return { ...slot, state: checkedAnswer('its `start`', property.start()) };
     } catch (error) {
-      const cause = new PropertyFailed('its `start` threw', { cause: error });
+      const cause = error instanceof UserMistake
+        ? new PropertyFailed(error.message)
+        : new PropertyFailed('its `start` threw', { cause: error });
       return { ...slot, finding: this.#mistakeIn(property, { at: 0, node: '', sequence: 0 }, cause) };
     }
   }
@@ -145,7 +150,8 @@ export class Evaluation {
   #mistakeIn({ name }: Property, { at, node, sequence }: Pick<Observation, 'at' | 'node' | 'sequence'>, error: unknown): Finding {
     if (!(error instanceof PropertyFailed)) throw error;
     const file = this.#files.get(name);
-    const thrown = error.cause === undefined ? '' : `: ${this.#thrownWords(error.cause)}`;
+    const { cause } = error;
+    const thrown = cause === undefined ? '' : `: ${cause instanceof UserMistake ? cause.message : this.#thrownWords(cause)}`;
     const message = `${file === undefined ? '' : `${file}: `}the property "${name}" is wrong: ${error.message}${thrown}`;
     return { class: 'crash', property: name, at, node, event: sequence, message, facts: [] };
   }
@@ -158,7 +164,7 @@ export class Evaluation {
   /** Ends the run and returns its findings; the caller merges them with findings from other sources. */
   finish(end: RunEnd): EvaluationSummary {
     const { sequence, at } = end;
-    const data = { complete: end.complete };
+    const data = { complete: end.complete, finished: end.because === concludedWords && end.stopped === undefined };
     this.observe({ sequence, at, node: '', role: '', honest: true, kind: runEndedKind, data });
     return {
       findings: findingsAtEnd(this.#slots, this.#faults, this.#faultHits, end),

@@ -11,7 +11,7 @@ import type { Micros } from '../kernel/time.ts';
 import { withTimerNames } from '../kernel/timer-names.ts';
 import type { Cause } from './causes.ts';
 import { abridged, counted, printable } from '../kernel/plain-words.ts';
-import { findingTitle } from './verdict.ts';
+import { findingTitle, headingOf } from './verdict.ts';
 import type { Finding, VerdictClass } from './verdict.ts';
 
 /** A fault that was active at the time of the failure, or before it. */
@@ -36,6 +36,8 @@ export interface FailureReportInput {
   readonly trace: string;
   readonly id: string;
   readonly events: number;
+  /** The number of the last event. An event's number is its position in the trace, which also holds commands. */
+  readonly lastEvent?: number | undefined;
   readonly virtualUs: Micros;
   /** Commands to paste, each with its purpose: `['replay', 'npx orrery replay …']`. */
   readonly commands: readonly (readonly [purpose: string, command: string])[];
@@ -57,14 +59,16 @@ const placeInCode = /^\s*at /u;
 export function failureReport(input: FailureReportInput): string {
   const { verdict, scenario, seed, world, findings } = input;
   const [first, ...others] = findings;
+  const numbers = input.lastEvent === undefined ? '' : ` (numbered up to ${input.lastEvent}, with gaps)`;
+  const time = `${toSecondsText(input.virtualUs)} s${world === 'sim' ? ' of virtual time' : ''}`;
   const lines = [
-    ...wrapped(`${verdict.toUpperCase()}  ${scenario}, seed ${seed}, in the world "${world}"`, '  ', 2),
+    ...wrapped(`${headingOf(verdict, findings)}  ${scenario}, seed ${seed}, in the world "${world}"`, '  ', 2),
     ...(first === undefined ? [] : findingLines(first)),
     ...listed('also found', others, othersMax, findingTitle),
     ...listed('faults', input.faults, faultsMax, ({ id, words, hits }) => `${id} (${counted(hits, 'hit')}): ${words}`),
     ...listed('led there by', input.ancestors, ancestorsMax, ancestorText),
     `trace ${input.trace}`,
-    `id ${input.id}, ${input.events} events in ${toSecondsText(input.virtualUs)} s${input.world === 'sim' ? ' of virtual time' : ''}`,
+    `id ${input.id}, ${input.events} events${numbers} in ${time}`,
   ];
   // The commands matter most, so the middle part is shortened to make room for them.
   const commands = input.commands.flatMap(([purpose, command]) => [`to ${purpose}:`, ...commandLines(command)]);

@@ -8,6 +8,7 @@
 import { compareText, parseNodeId } from '../kernel/ids.ts';
 import type { Cause } from './causes.ts';
 import { printable, truncated } from '../kernel/plain-words.ts';
+import { isCausedByItsEvent } from './verdict.ts';
 import type { Finding, VerdictClass } from './verdict.ts';
 
 /** The part of a failure that stays the same when it happens at another node, time or round. */
@@ -41,15 +42,14 @@ const wordsMax = 160;
 
 /** The shape of a finding; `causes` are its causal ancestors, nearest first. */
 export function failureShape(finding: Finding, causes: readonly Cause[]): FailureShape {
-  const near = causes.slice(0, shapeDepth);
+  const near = isCausedByItsEvent(finding) ? causes.slice(0, shapeDepth) : [];
   const isLack = finding.class === 'stalled' || finding.class === 'vacuous';
   const nodes = [finding.node, ...finding.facts.map((fact) => fact.node), ...near.map((cause) => cause.node)];
   return {
     class: finding.class,
     property: finding.property,
     roles: sortedOnce(nodes.filter((node) => node !== '').map((node) => parseNodeId(node)?.role ?? node)),
-    // An observation that is missing at the end of a run has no particular cause.
-    kinds: isLack ? [] : sortedOnce(near.map((cause) => kindOf(cause.event))),
+    kinds: sortedOnce(near.map((cause) => kindOf(cause.event))),
     words: finding.property === '' && finding.class !== 'stalled' ? openWords(finding.message) : '',
     ...(isLack ? {} : nodePatterns(finding)),
   };

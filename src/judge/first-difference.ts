@@ -19,7 +19,7 @@ export type Side = { readonly record: TraceRecord } | { readonly missing: string
 /** The first difference between two traces. `path` leads to the first differing part of the values. */
 export type TraceDifference =
   | { readonly part: 'header'; readonly path: string } & Sides<Value | undefined>
-  | { readonly part: 'record'; readonly sequence: number; readonly path: string } & Sides<Side>;
+  | { readonly part: 'record'; readonly sequence: number; readonly event: number; readonly path: string } & Sides<Side>;
 
 type Sides<Of> = { readonly left: Of; readonly right: Of };
 
@@ -77,9 +77,19 @@ export function compareSegments(
     const rightSide = sideOf(right, b, index);
     const position = a.firstPosition + index;
     const sequence = left.chain === 'trace' ? position : sequenceOf(leftSide, rightSide, position);
-    return { part: 'record', sequence, path: differingField(leftSide, rightSide), left: leftSide, right: rightSide };
+    const event = left.chain === 'trace' ? inputUpTo(left, a, index) : sequence;
+    return { part: 'record', sequence, event, path: differingField(leftSide, rightSide), left: leftSide, right: rightSide };
   }
   return undefined;
+}
+
+/** The number of the input whose step wrote a record; the record's own where the segment has no earlier input. */
+function inputUpTo(reader: TraceReader, segment: RawSegment, index: number): number {
+  for (let earlier = index; earlier >= 0; earlier -= 1) {
+    const side = sideOf(reader, segment, earlier);
+    if ('record' in side && side.record.kind === 'input') return segment.firstPosition + earlier;
+  }
+  return segment.firstPosition + index;
 }
 
 function sideOf(reader: TraceReader, segment: RawSegment, index: number): Side {

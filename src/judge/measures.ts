@@ -10,8 +10,10 @@ import type { Value, ValueMap } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Fact, Observation, Outcome, Property, PropertyKind, Scorer } from '../kernel/properties.ts';
 import { factOf, irrelevant, satisfied, unmet, violated } from '../kernel/properties.ts';
+import { deviceFailed } from '../kernel/tasks.ts';
 import type { Micros } from '../kernel/time.ts';
 import { toSecondsText } from '../kernel/time.ts';
+import { warnOnce } from '../kernel/user-calls.ts';
 
 export type MeasureComparison = '>=' | '>' | '<=' | '<' | '==' | '!=';
 
@@ -80,6 +82,37 @@ export function measureProperty(measure: MeasureSource, bound: MeasureBound): Pr
   };
 }
 
+/** A task whose answers give a measure, and the observation kind that reports its failures with `task` and `reason`. */
+export interface MeasuringTask {
+  readonly task: string;
+  readonly failed: string;
+}
+
+type AttemptsState = { isMeasured: boolean; refusal: (Fact & Value) | null };
+
+/** Fails a run in which the task of a measure was refused and never answered. */
+export function measuredProperty({ kind }: MeasureSource, { task, failed }: MeasuringTask): Property<AttemptsState> {
+  return {
+    name: 'an evaluation succeeds',
+    kind: 'always',
+    watches: [kind, failed, runEndedKind],
+    start: () => ({ isMeasured: false, refusal: null }),
+    observe(state, observation) {
+      const { data } = observation;
+      if (observation.kind === kind) Object.assign(state, { isMeasured: true, refusal: null });
+      // The failure of a device is a fault that the scenario has asked for.
+      const isRefusal = observation.kind === failed && data['task'] === task && data['reason'] !== deviceFailed;
+      if (isRefusal) state.refusal = { ...factOf(observation, String(data['reason'])) };
+      if (observation.kind !== runEndedKind) return irrelevant;
+      const { isMeasured, refusal } = state;
+      if (refusal === null || data['complete'] !== true) return satisfied;
+      if (!isMeasured) return violated(`every evaluation failed: ${refusal.words}`, refusal);
+      warnOnce(`the last evaluation failed, so the figures may be those of an earlier model: ${refusal.words}`);
+      return satisfied;
+    },
+  };
+}
+
 /** By the last observation of a run, so that all its bounds share one computation. */
 const scoresAtEnd = new WeakMap<Observation, Map<Scorer, ValueMap>>();
 
@@ -136,15 +169,16 @@ function isTooLate(at: Micros, round: number | null, bound: MeasureBound): boole
 }
 
 /**
- * At the end a bound has expired when its last round was measured or its time has passed; a run that stopped
- * earlier did not miss the bound.
+ * At the end a bound has expired when its last round was measured, its time has passed or the work is finished; a
+ * run that stopped earlier did not miss the bound.
  */
 function atTheEnd(state: MeasureState, end: Observation, bound: MeasureBound): Outcome {
   const { last } = state;
   if (last === null) return irrelevant;
   const allRounds = bound.withinRounds !== undefined && last.round !== null && last.round >= bound.withinRounds;
   const allTime = bound.withinUs !== undefined && end.at >= bound.withinUs;
-  return allRounds || allTime ? expired(state) : { ...unmet, because: last.fact.words, facts: [last.fact] };
+  const isOver = allRounds || allTime || end.data['finished'] === true;
+  return isOver ? expired(state) : { ...unmet, because: last.fact.words, facts: [last.fact] };
 }
 
 function expired({ last }: MeasureState): Outcome {

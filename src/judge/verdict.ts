@@ -67,6 +67,19 @@ export function inOrderOfWeight(findings: readonly Finding[]): Finding[] {
   );
 }
 
+/** Why a run ended whose nodes did their work, as the end of a sentence. */
+export const concludedWords = 'every node that it waits for had finished';
+
+/** The heading of a verdict. A run that finished without an expected `eventually` did not stall, and is `UNMET`. */
+export function headingOf(verdict: VerdictClass, findings: readonly Pick<Finding, 'class' | 'message'>[]): string {
+  const hasFinished = findings.some((finding) => finding.class === 'stalled' && finding.message.includes(concludedWords));
+  return verdict === 'stalled' && hasFinished ? 'UNMET' : verdict.toUpperCase();
+}
+
+/** Whether the event of a finding caused it. Other findings only cite the last event before them. */
+export const isCausedByItsEvent = (finding: Pick<Finding, 'class' | 'node'>): boolean =>
+  finding.node !== '' && finding.class !== 'stalled' && finding.class !== 'vacuous';
+
 /** A finding on one line: its property, or the first line of its message. */
 export function findingTitle({ class: found, property, message }: Pick<Finding, 'class' | 'property' | 'message'>): string {
   return `${found}: ${property || message.split('\n')[0]!}`;

@@ -14,6 +14,7 @@ import timersPromises from 'node:timers/promises';
 import { chanceAdvice, machineAdvice, timeAdvice, timerAdvice } from '../host/ambient.ts';
 import type { Wire } from '../host/ambient.ts';
 import { installTripwires } from '../host/tripwires.ts';
+import { labelUserLogs } from './user-logs.ts';
 
 /** Its getRandomValues is that of the global crypto, which has its own tripwire. */
 const randomFunctions = [
@@ -28,7 +29,7 @@ function wiresOf(owner: object, title: string, names: readonly string[], advice:
   return names.map((name) => ({ owner, name, api: `${title}.${name}`, advice }));
 }
 
-/** Installs the tripwires on the globals and on Node's modules; further calls change nothing. */
+/** Installs the tripwires on the globals and on Node's modules, and labels logs; further calls change nothing. */
 export function installNodeTripwires(): void {
   installTripwires([
     ...wiresOf(crypto, 'node:crypto', randomFunctions, chanceAdvice),
@@ -39,4 +40,5 @@ export function installNodeTripwires(): void {
     ...wiresOf(timersPromises, 'node:timers/promises', timerFunctions, timerAdvice),
   ]);
   syncBuiltinESMExports();
+  labelUserLogs();
 }

@@ -129,6 +129,8 @@ export interface Measure {
   readonly isFinal?: boolean;
   /** Of a measure that no node can observe: `field` names one of this scorer's figures, and `kind` is `world-run-ended`. */
   readonly scorer?: Scorer;
+  /** The task that measures it, and the observation kind of its failures. A run fails if it is only ever refused. */
+  readonly measuredBy?: { readonly task: string; readonly failed: string };
 }
 
 /** What a protocol or role lets a scenario set, under one key of the scenario file. */

@@ -9,7 +9,7 @@ export function findingOfDifference(difference: TraceDifference, sides: readonly
   const message = `${head}; ${sides[0]} run: ${withoutSide(left)}; ${sides[1]} run: ${withoutSide(right)}`;
   const where = { at: 0, node: '', event: 0 };
   if (difference.part === 'record') {
-    where.event = difference.sequence;
+    where.event = difference.event;
     const known = [difference.left, difference.right].find((side) => 'record' in side);
     if (known !== undefined && 'record' in known) {
       where.at = known.record.at;

@@ -15,6 +15,8 @@ import type { IntentWatch } from '../host/intent.ts';
 import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
 import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
+import { withRunClock } from '../host/tripwires.ts';
+import { concludedWords } from '../judge/verdict.ts';
 import type { Finding } from '../judge/verdict.ts';
 import { InvariantViolation, present } from '../kernel/assert.ts';
 import { BlobStore } from '../kernel/blobs.ts';
@@ -97,7 +99,7 @@ type EndReason = Extract<Progress, { kind: 'done' }>['why'];
 
 /** Why a run ended, as the end of a sentence. */
 const endWords: Readonly<Record<EndReason, string>> = {
-  concluded: 'every node that it waits for had finished',
+  concluded: concludedWords,
   quiet: 'nothing more could happen',
   stalled: 'nothing new had happened for as long as limits.stalledAfter',
   virtualTime: 'its virtual time was over',
@@ -209,6 +211,7 @@ class RunningScenario {
   /** Advances until the world is done; every way to end early becomes a finding. */
   async #loop(): Promise<{ complete: boolean; because: string }> {
     const { signal, yieldTurn, watched = (slice) => slice() } = this.#ports;
+    const clock = { seed: this.#scenario.seed, nowUs: () => this.#world.now };
     try {
       this.#begin();
     } catch (error) {
@@ -218,7 +221,7 @@ class RunningScenario {
       if (signal.aborted) return this.#interrupted();
       let progress: Progress;
       try {
-        progress = watched(() => this.#slice());
+        progress = withRunClock(clock, () => watched(() => this.#slice()));
         if (progress.kind === 'waiting') await orAborted(progress.job.ready(), signal);
       } catch (error) {
         return this.#crashed(error);
@@ -271,7 +274,7 @@ class RunningScenario {
   }
 
   #finding(verdict: Finding['class'], message: string, node: string): void {
-    const event = this.#judged.lastSequence;
+    const event = this.#judged.lastEvent;
     this.#findings.push({ class: verdict, property: '', at: this.#world.now, node, event, message, facts: [] });
   }
 

@@ -65,6 +65,8 @@ export interface Judged {
   /** The hash of the trace as it would be without its header: equal for scenarios whose differences had no effect. */
   readonly traceWithoutHeader: string;
   readonly outcome: Outcome;
+  /** The number of the run's last event. */
+  readonly lastEvent?: number;
   /** Why the rounds ended before the last one, if they did. */
   readonly stopReason?: string | undefined;
   /** What led to an event, nearest first. */
@@ -122,6 +124,11 @@ export class JudgedRun {
   /** The number of the latest record; 0 before there is one. */
   get lastSequence(): number {
     return Math.max(0, this.#writer.sequence - 1);
+  }
+
+  /** The number of the latest input. Findings cite only such numbers, which every tool can show. */
+  get lastEvent(): number {
+    return this.#causes.latest;
   }
 
   #makeWatcher(): Watcher {
@@ -190,7 +197,7 @@ export class JudgedRun {
   /** Closes trace and properties; `blobs` have the final model. */
   finish(blobs: BlobStore, end: JudgedEnd): Judged {
     const { stopped } = this.#outcome;
-    const judged = this.#evaluation.finish({ sequence: this.lastSequence, ...end, ...(stopped === undefined ? {} : { stopped }) });
+    const judged = this.#evaluation.finish({ sequence: this.lastEvent, ...end, ...(stopped === undefined ? {} : { stopped }) });
     const summary = { ...judged, findings: [...this.#kinds.findings, ...judged.findings] };
     this.#writeCheckpoint(false);
     const hashes = this.#writer.finish();
@@ -199,6 +206,7 @@ export class JudgedRun {
       hashes,
       traceWithoutHeader: this.#writer.hashWithoutHeader,
       outcome: this.#outcome.end(blobs),
+      lastEvent: this.lastEvent,
       stopReason: stopped?.words,
       ancestors: (event, count) => this.#causes.ancestors(event, count),
     };

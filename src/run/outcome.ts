@@ -5,6 +5,7 @@ import type { ValueMap } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
 import { factOf } from '../kernel/properties.ts';
 import type { Fact, Observation, Scorer } from '../kernel/properties.ts';
+import { UserMistake, warnOnce } from '../kernel/user-calls.ts';
 import type { CheckpointWatch } from '../protocols/checkpoints.ts';
 import type { ArtifactDefinition, Measure, ProtocolDefinition, RunArtifact, RunWithModel } from '../protocols/define.ts';
 import { vocabularyOf } from '../scenario/registry.ts';
@@ -29,6 +30,17 @@ export interface Outcome {
 
 export const withoutFinal = (values: Outcome['measures'], measures: Registry['measures']): Outcome['measures'] =>
   Object.fromEntries(Object.entries(values).filter(([name]) => measures.get(name)?.isFinal !== true));
+
+/** A wrong scorer is a `crash` where the scenario bounds its measure. Elsewhere only its figures are missing. */
+function figuresOf(scorer: Scorer, observations: readonly Observation[]): Readonly<Record<string, number>> {
+  try {
+    return scorer.score(observations);
+  } catch (error) {
+    if (!(error instanceof UserMistake)) throw error;
+    warnOnce(error.message);
+    return {};
+  }
+}
 
 export class OutcomeWatch {
   readonly #protocol: ProtocolDefinition | undefined;
@@ -116,7 +128,7 @@ export class OutcomeWatch {
 
   #score(): void {
     for (const { scorer, kept } of this.#scored) {
-      const figures = scorer.score(kept);
+      const figures = figuresOf(scorer, kept);
       for (const { name, field, scorer: own } of this.#definitions.values()) {
         if (own === scorer && figures[field] !== undefined) this.#latest[name] = figures[field];
       }

@@ -3,7 +3,7 @@ import type { Fault } from '../faults/faults.ts';
 import { faultWords } from '../faults/naming.ts';
 import { failureReport } from '../judge/failure-report.ts';
 import { shellWord } from '../kernel/plain-words.ts';
-import { inOrderOfWeight, verdictOf } from '../judge/verdict.ts';
+import { inOrderOfWeight, isCausedByItsEvent, verdictOf } from '../judge/verdict.ts';
 import type { Finding, VerdictClass } from '../judge/verdict.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import { verdictFormat } from './folder/verdict-file.ts';
@@ -74,10 +74,11 @@ export function reportOf(scenario: ResolvedScenario, execution: FinishedRun, ver
       ...scenario.wrap.filter(({ nodes }) => nodes.length > 0).map((wrap) => ({ id: wrap.id, words: wrapWords(wrap) })),
       ...scenario.faults.filter(hit).map((fault) => ({ id: fault.id, words: faultWords(fault) })),
     ].map((fault) => ({ ...fault, hits: verdict.faultHits[fault.id] ?? 0 })),
-    ancestors: first === undefined ? [] : execution.ancestors(first.event, ancestorsMax),
+    ancestors: first === undefined || !isCausedByItsEvent(first) ? [] : execution.ancestors(first.event, ancestorsMax),
     trace: verdict.trace,
     id: verdict.id,
     events: verdict.events,
+    lastEvent: execution.lastEvent,
     virtualUs: execution.virtualUs,
     commands,
   });

@@ -4,10 +4,11 @@ import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
 import type { EvaluationOptions, Expectation as JudgedExpectation } from '../judge/evaluate.ts';
 import type { DeclaredFault } from '../judge/tally.ts';
 import { builtInInvariants } from '../judge/built-in-invariants.ts';
-import { measureProperty, scoredProperty } from '../judge/measures.ts';
+import { measuredProperty, measureProperty, scoredProperty } from '../judge/measures.ts';
 import { present } from '../kernel/assert.ts';
 import type { Property } from '../kernel/properties.ts';
 import { propertyOfPhrase } from './expectations.ts';
+import { ownProperty } from './own-parts.ts';
 import { vocabularyOf } from './registry.ts';
 import type { Registry } from './registry.ts';
 import type { Expectation, ResolvedScenario } from './resolved.ts';
@@ -15,14 +16,26 @@ import type { Expectation, ResolvedScenario } from './resolved.ts';
 export function evaluationOptions(scenario: ResolvedScenario, registry: Registry): EvaluationOptions {
   const vocabulary = vocabularyOf(registry, Object.keys(scenario.nodes));
   const invariants: Property[] = [...builtInInvariants];
+  const own = ownPropertiesOf(vocabulary);
+  const guarded = (property: Property): Property => (own.has(property) ? ownProperty(property) : property);
   const unspoken = [...vocabulary.protocols.values()].filter(({ isUsed }) => isUsed?.(scenario.sections) === false);
   const unused = new Set(unspoken.flatMap((protocol) => protocol.invariants));
   for (const { property, standing } of vocabulary.properties.values()) {
-    if (standing === 'invariant' && !unused.has(property)) invariants.push(property);
+    if (standing === 'invariant' && !unused.has(property)) invariants.push(guarded(property));
   }
-  const expectations = scenario.expect.map((expectation) => judged(expectation, vocabulary));
+  for (const measure of vocabulary.measures.values()) {
+    if (measure.measuredBy !== undefined) invariants.push(measuredProperty(measure, measure.measuredBy));
+  }
+  const expectations = scenario.expect.map((expectation) => judged(expectation, vocabulary))
+    .map(({ property, breaks }) => ({ property: guarded(property), breaks }));
   const thrownWords = (thrown: unknown): string => `${wordsOfThrown(thrown)}${placeOfThrown(thrown)}`;
   return { invariants, expectations, faults: declaredFaults(scenario), files: filesOfProperties(scenario, vocabulary), thrownWords };
+}
+
+function ownPropertiesOf({ roles, own }: Registry): ReadonlySet<Property> {
+  const ownRoles = [...roles.values()].filter(({ name, immutable }) => own.has(name) && immutable !== true);
+  const parts = ownRoles.flatMap((role) => [role, ...role.protocols]);
+  return new Set(parts.flatMap(({ invariants = [], phrases = [] }) => [...invariants, ...phrases]));
 }
 
 /** Which role file brings a property, as the scenario names it. */

@@ -74,18 +74,19 @@ export function expectationWords(registry: Registry) {
 type MeasureWords = Readonly<Record<string, string>>;
 export type ExpectationWords = Readonly<Partial<Record<PropertyKind | 'breaks', string | MeasureWords>>>;
 
-/** All expectations of a file; at least one `sometimes` must be among them. */
+/** All expectations of a file; at least one `sometimes` or `eventually` must be among them. */
 export function resolveExpectations(words: readonly ExpectationWords[], context: ResolveContext): Expectation[] {
   const lines = words.map((line, index) => resolveLine(line, ['expect', index], context));
   const phrases = lines.map(([one]) => one && ('phrase' in one ? one.phrase : measureWords(one.measure, one)));
   for (const [index, phrase] of phrases.entries()) {
     if (phrase !== undefined && phrases.indexOf(phrase) < index) context.report(['expect', index], `"${phrase}" is expected twice`);
   }
-  if (!words.some((line) => line.sometimes !== undefined)) {
+  if (!words.some((line) => line.sometimes !== undefined || line.eventually !== undefined)) {
     const why = 'a run in which nothing had to happen proves nothing';
     const kind = exampleKind(context.vocabulary, phrases);
     const example = kind === undefined ? '' : `, such as "- sometimes: ${kind}"`;
-    context.report(['expect'], `needs at least one "sometimes"${example}: ${why}; \`${listedBy}\` lists what can be asked for`);
+    const needed = `at least one "sometimes"${example}, or an "eventually"`;
+    context.report(['expect'], `needs ${needed}: ${why}; \`${listedBy}\` lists what can be asked for`);
   }
   return lines.flat();
 }

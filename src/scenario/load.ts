@@ -29,7 +29,7 @@ import type { Opened, ResolveOptions } from './resolve.ts';
 import { isResolvedText, wrongWithMark } from './resolved-mark.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { importModules, importRole, ownRolesOf, textsOfRoles } from './role-files.ts';
-import { nodeAt, placeOf, plainValue, positionOf } from './source.ts';
+import { nodeAt, parseSource, placeOf, plainValue, positionOf } from './source.ts';
 import type { SourceNode } from './source.ts';
 import { notesOnStoredRoles, storedRolesAt, unchangedOriginal } from './stored-roles.ts';
 import { switchedIn } from './switches.ts';
@@ -37,6 +37,7 @@ import type { Variables } from './switches.ts';
 import { adviceOf, idleKeysOf, warningText } from './warnings.ts';
 import { recordingName } from '../simulator/recording.ts';
 import { programFileName } from '../kernel/programs.ts';
+import { nearestWord } from './nearest-word.ts';
 import { isUnloaded, loadSystems, roleNamesIn } from './needed-systems.ts';
 
 export interface LoadRequest extends ResolveOptions {
@@ -53,6 +54,8 @@ export interface LoadRequest extends ResolveOptions {
   readonly systems: readonly SystemDefinition[];
   /** Roles at hand, in place of built-in ones and of role files of the same names. */
   readonly givenRoles?: readonly RoleDefinition[];
+  /** A `sometimes` to add if the file expects nothing to happen, for a verb that judges no run. */
+  readonly orExpects?: string;
   /** For a text from elsewhere: why a module that it names may not be imported. */
   readonly refuseModule?: ((written: string) => string | undefined) | undefined;
 }
@@ -90,7 +93,7 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   if (text.kind === 'refused') return text;
   const wrong = wrongWithMark(text.text);
   if (wrong !== undefined) return refused({ file }, '', wrong);
-  const written = withChanges(openScenario(text.text, file, overrides), changes);
+  const written = withExpectation(withChanges(openScenario(text.text, file, overrides), changes), request.orExpects);
   if (written.kind === 'refused') return written;
   const own = await loadRoles(written.root, file, new Set(givenRoles.map(({ name }) => name)));
   if (own.kind === 'refused') return own;
@@ -151,9 +154,35 @@ async function loadAmong(
     notes: [
       ...seedNotes(request.seed, scenario.seed), ...notesOnStoredRoles(scenario.roles, file),
       ...idleKeys.map(warningText), ...adviceOf(scenario, registry, resolution.root),
-      ...otherNames(registry), ...unknown.notes,
+      ...otherNames(registry), ...unknown.notes, ...unknownRoles(scenario, available, opened.root).map(warningText),
     ],
   };
+}
+
+function withExpectation(opened: Opened, phrase: string | undefined): Opened {
+  if (opened.kind === 'refused' || phrase === undefined) return opened;
+  const listed = nodeAt(opened.root, ['expect']);
+  const lines = listed === undefined ? [] : plainValue(listed);
+  if (!Array.isArray(lines) || lines.some((line) => (line?.sometimes ?? line?.eventually) !== undefined)) return opened;
+  const parsed = parseSource(JSON.stringify([...lines, { sometimes: phrase }]), 'expect');
+  return parsed.kind === 'parsed' ? withChanges(opened, [{ path: ['expect'], value: parsed.root }]) : opened;
+}
+
+/** Names under `knows` of the scenario's own roles that are no roles. Messages to such a name go nowhere. */
+function unknownRoles({ nodes }: ResolvedScenario, { roles, own, systems }: Registry, root: SourceNode): Problem[] {
+  const builtIn = systems.flatMap((system) => (isUnloaded(system) ? system.roleNames : system.roles.map(({ name }) => name)));
+  const inUse = [...roles.values()].filter(({ name }) => own.has(name) && nodes[name] !== undefined);
+  return inUse.flatMap(({ name, knows, knowsKeysOf = [] }) => {
+    // A role that stands in for a built-in one knows roles that a scenario may do without.
+    const optional = builtIn.includes(name) ? builtIn : [];
+    const isUnknown = (other: string): boolean => nodes[other] === undefined && !own.has(other) && !optional.includes(other);
+    return [...new Set([...knows, ...knowsKeysOf])].filter(isUnknown).map((other) => {
+      const nearest = nearestWord(other, Object.keys(nodes));
+      const remedy = nearest === undefined ? 'correct `knows`, or add the role' : `did you mean "${nearest}"?`;
+      const message = `knows "${other}", which is no role of this scenario, so it finds no such node: ${remedy}`;
+      return { ...placeOf(root, ['roles', name]), message };
+    });
+  });
 }
 
 function withChanges(opened: Opened, changes: readonly Change[]): Opened {

@@ -113,11 +113,12 @@ export function specificationsOf(
     const config = configurationOf(role, sections, counts, ids);
     if (role.knowsKeysOf !== undefined) config['publicKeys'] = keysOf(role.knowsKeysOf, ids, supplies.publicKeyOf);
     const honest = supplies.honestRole?.(role) ?? role;
+    const own = registry.own.has(name) ? { isOwn: true } : {};
     const wrappings = wrappingsOf(name, scenario, nodes, registry);
     return nodes.map((id) => {
       const wrapping = wrappings.get(id);
-      if (wrapping === undefined) return { id, role: honest, config, draws };
-      return { id, role: withActsOf(wrapping, role), config, draws, wrapping };
+      if (wrapping === undefined) return { id, role: honest, config, draws, ...own };
+      return { id, role: withActsOf(wrapping, role), config, draws, wrapping, ...own };
     });
   });
 }

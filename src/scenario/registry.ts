@@ -18,6 +18,7 @@ import type { Property } from '../kernel/properties.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Measure, MessageDefinition, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
 import { besideOwn, builtInName } from './beside-own.ts';
+import { ownAdversary, ownMeasure, ownSection, ownTask } from './own-parts.ts';
 
 export interface RegisteredProperty {
   readonly property: Property;
@@ -146,6 +147,12 @@ export function createRegistry(systems: readonly SystemDefinition[], own: readon
   return registryOf(systems, systems.flatMap((system) => system.roles), own);
 }
 
+/** The parts of a role that have functions. */
+function partsOf(role: RoleDefinition): object[] {
+  const contributed = [role, ...role.protocols].flatMap(({ section, measures = [] }) => [section ?? [], measures].flat());
+  return [...role.tasks, ...(role.adversaries ?? []), ...contributed];
+}
+
 function registryOf(
   systems: readonly SystemDefinition[],
   definitions: readonly RoleDefinition[],
@@ -159,12 +166,15 @@ function registryOf(
   const records = new Shelf<string>('observation kind');
   const tasks = new Shelf<TaskDefinition>('task');
   const adversaries = new Shelf<AdversaryDefinition>('adversary');
+  const ownParts = new Set(own.flatMap(partsOf));
+  if (ownParts.size > 0) for (const part of systems.flatMap((system) => system.roles).flatMap(partsOf)) ownParts.delete(part);
+  const guarded = <Part extends object>(part: Part, guard: (part: Part) => Part): Part => (ownParts.has(part) ? guard(part) : part);
   const contribute = (from: Contribution, owner: string): void => {
     const { section } = from;
     if (section !== undefined && builtInKeys.has(section.key)) {
       throw new RegistryClash(`the section "${section.key}" of ${owner} has the name of a built-in scenario key`);
     }
-    if (section !== undefined) sections.add(section.key, section, section, owner);
+    if (section !== undefined) sections.add(section.key, guarded(section, ownSection), section, owner);
     for (const [kind, about] of Object.entries(from.records ?? {})) records.add(kind, about, about, owner);
     for (const property of from.invariants ?? []) {
       properties.add(property.name, { property, standing: 'invariant', owner }, property, owner);
@@ -172,13 +182,15 @@ function registryOf(
     for (const property of from.phrases ?? []) {
       properties.add(property.name, { property, standing: 'phrase', owner }, property, owner);
     }
-    for (const measure of from.measures ?? []) measures.add(measure.name, measure, measure, owner);
+    for (const measure of from.measures ?? []) measures.add(measure.name, guarded(measure, ownMeasure), measure, owner);
   };
   for (const role of [...own, ...besideOwn(definitions, own)]) {
     roles.add(role.name, role, role, `role ${role.name}`);
     contribute(role, `role ${role.name}`);
-    for (const adversary of role.adversaries ?? []) adversaries.add(adversary.name, adversary, adversary, `role ${role.name}`);
-    for (const task of role.tasks) tasks.add(task.name, task, task, `role ${role.name}`);
+    for (const adversary of role.adversaries ?? []) {
+      adversaries.add(adversary.name, guarded(adversary, ownAdversary), adversary, `role ${role.name}`);
+    }
+    for (const task of role.tasks) tasks.add(task.name, guarded(task, ownTask), task, `role ${role.name}`);
     for (const [name, now] of role.goesBy?.tasks ?? []) {
       const task = role.tasks.find((one) => one.name === now)!;
       tasks.add(taskNameOf(role.name, name), task, task, `role ${role.name}`);

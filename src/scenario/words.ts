@@ -75,7 +75,7 @@ function builtInWords(registry: Registry) {
     ),
     expect: described(
       optional(Schema.Array(expectationWords(registry))),
-      'Properties to check, one per entry. At least one is a `sometimes`.',
+      'Properties to check, one per entry. At least one is a `sometimes` or an `eventually`.',
     ),
     limits: optional(
       Schema.Struct({

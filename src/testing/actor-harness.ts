@@ -84,7 +84,7 @@ export class ActorHarness {
     const config = configurationFor(role, options, { blobs: this.blobs, publicKeyOf });
     this.#vault = usesVault({ role, config }) ? this.#makeVault() : undefined;
     this.#asked = new AskedPorts(this.blobs, this.#identities, this.#vault);
-    this.#node = new HostedNode({ id: this.self, role, config }, this.#asked.ports, seedKey(this.#seed, 0), true);
+    this.#node = new HostedNode({ id: this.self, role, config, isOwn: true }, this.#asked.ports, seedKey(this.#seed, 0), true);
     this.#script = new InputScript(role.name, options);
     this.#begin();
   }

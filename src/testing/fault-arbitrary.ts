@@ -5,13 +5,14 @@
  * Shrinking removes faults, moves them to the start and makes them short and weak. Every drawn fault ends: a
  * stopped node starts again, so that liveness properties can hold.
  */
-import * as fc from 'fast-check';
+import type * as FastCheck from 'fast-check';
 import { assert } from '../kernel/assert.ts';
 import { inIdOrder, makeNodeId } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { vocabularyOf } from '../scenario/registry.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { fc } from './fast-check.ts';
 
 /** One fault in the form of a scenario file. */
 export type FaultInWords = { readonly id: string } & Readonly<Record<string, unknown>>;
@@ -38,7 +39,7 @@ type Words = Readonly<Record<string, unknown>>;
 export function faultsOf(
   { scenario, registry }: { readonly scenario: ResolvedScenario; readonly registry: Registry },
   choice: FaultChoice = {},
-): fc.Arbitrary<readonly FaultInWords[]> {
+): FastCheck.Arbitrary<readonly FaultInWords[]> {
   const { countMax = 5, untilMs = 10_000, lastingMsMax = 3_000 } = choice;
   const present = Object.entries(scenario.nodes).filter(([, indices]) => indices.length > 0);
   const everybody = present.flatMap(([role, indices]) => indices.map((index) => makeNodeId(role, index)));
@@ -57,10 +58,10 @@ export function faultsOf(
 const betweenNodes: ReadonlySet<DrawnFaultKind> = new Set(['partition', 'gate', 'link']);
 
 /** One arbitrary for each kind of fault. */
-class FaultDrawing implements Record<DrawnFaultKind, () => fc.Arbitrary<Words>> {
+class FaultDrawing implements Record<DrawnFaultKind, () => FastCheck.Arbitrary<Words>> {
   readonly #nodes: readonly NodeId[];
   readonly #vocabulary: Registry;
-  readonly #lasting: fc.Arbitrary<string>;
+  readonly #lasting: FastCheck.Arbitrary<string>;
 
   constructor(nodes: readonly NodeId[], vocabulary: Registry, lastingMsMax: number) {
     this.#nodes = nodes;
@@ -68,44 +69,44 @@ class FaultDrawing implements Record<DrawnFaultKind, () => fc.Arbitrary<Words>> 
     this.#lasting = fc.integer({ min: 1, max: lastingMsMax }).map((ms) => `${ms}ms`);
   }
 
-  get #node(): fc.Arbitrary<{ readonly id: NodeId }> {
+  get #node(): FastCheck.Arbitrary<{ readonly id: NodeId }> {
     return fc.constantFrom(...this.#nodes).map((id) => ({ id }));
   }
 
   /** Two different nodes. */
-  get #ends(): fc.Arbitrary<{ readonly from: Words; readonly to: Words }> {
+  get #ends(): FastCheck.Arbitrary<{ readonly from: Words; readonly to: Words }> {
     return fc.shuffledSubarray([...this.#nodes], { minLength: 2, maxLength: 2 })
       .map(([from, to]) => ({ from: { id: from }, to: { id: to } }));
   }
 
-  kill(): fc.Arbitrary<Words> {
+  kill(): FastCheck.Arbitrary<Words> {
     return fc.record({ kill: this.#node, restart: this.#lasting });
   }
 
-  powerOff(): fc.Arbitrary<Words> {
+  powerOff(): FastCheck.Arbitrary<Words> {
     return fc.record({ powerOff: this.#node, restart: this.#lasting });
   }
 
-  pause(): fc.Arbitrary<Words> {
+  pause(): FastCheck.Arbitrary<Words> {
     return fc.record({ pause: this.#node, for: this.#lasting });
   }
 
-  slow(): fc.Arbitrary<Words> {
+  slow(): FastCheck.Arbitrary<Words> {
     const slow = fc.record({ nodes: this.#node, factor: fc.integer({ min: 2, max: 50 }) });
     return fc.record({ slow, for: this.#lasting });
   }
 
-  partition(): fc.Arbitrary<Words> {
+  partition(): FastCheck.Arbitrary<Words> {
     const side = fc.subarray([...this.#nodes], { minLength: 1, maxLength: this.#nodes.length - 1 });
     return fc.record({ partition: side.map((ids) => [{ ids }, 'rest']), for: this.#lasting });
   }
 
-  gate(): fc.Arbitrary<Words> {
+  gate(): FastCheck.Arbitrary<Words> {
     return fc.record({ gate: this.#ends, for: this.#lasting });
   }
 
   /** One kind of fault on the link from one node to another, for all messages or for one kind of them. */
-  link(): fc.Arbitrary<Words> {
+  link(): FastCheck.Arbitrary<Words> {
     // The messages of a protocol that is spoken only on request may never be sent.
     const spoken = [...this.#vocabulary.protocols.values()].filter(({ isUsed }) => isUsed === undefined);
     const link = fc.constantFrom(undefined, ...spoken).chain((protocol) => {
@@ -119,7 +120,7 @@ class FaultDrawing implements Record<DrawnFaultKind, () => fc.Arbitrary<Words>> 
   }
 
   /** A slow or full disk. A disk that loses or damages acknowledged records has to be written in the scenario. */
-  disk(): fc.Arbitrary<Words> {
+  disk(): FastCheck.Arbitrary<Words> {
     const trouble = fc.oneof(
       fc.integer({ min: 2, max: 100 }).map((slowFactor) => ({ slowFactor })),
       fc.constantFrom({ stall: true }, { full: true }),
@@ -129,16 +130,16 @@ class FaultDrawing implements Record<DrawnFaultKind, () => fc.Arbitrary<Words>> 
   }
 
   /** A wall clock that jumps; timers do not depend on it. */
-  clock(): fc.Arbitrary<Words> {
+  clock(): FastCheck.Arbitrary<Words> {
     const jump = fc.integer({ min: -60_000, max: 60_000 }).filter((ms) => ms !== 0).map((ms) => `${ms}ms`);
     return fc.record({ clock: fc.record({ nodes: this.#node, jump }) });
   }
 }
 
 /** The link faults that are possible on the given transports. */
-function troublesOf(transports: ReadonlySet<'stream' | 'datagram'>): fc.Arbitrary<Words> {
+function troublesOf(transports: ReadonlySet<'stream' | 'datagram'>): FastCheck.Arbitrary<Words> {
   const share = fc.integer({ min: 1, max: 100 }).map((percent) => `${percent}%`);
-  const often = (key: string): fc.Arbitrary<Words> => share.map((chance) => ({ [key]: chance }));
+  const often = (key: string): FastCheck.Arbitrary<Words> => share.map((chance) => ({ [key]: chance }));
   return fc.oneof(
     often('loss'),
     fc.integer({ min: 1, max: 2_000 }).map((ms) => ({ delay: `${ms}ms` })),

@@ -6,19 +6,20 @@
  * check that the schema really refuses it, because schemas may overlap (a union allows both).
  */
 import type * as SchemaAST from 'effect/SchemaAST';
-import * as fc from 'fast-check';
+import type * as FastCheck from 'fast-check';
 import type { Value, ValueMap } from '../kernel/codec.ts';
+import { fc } from './fast-check.ts';
 import { arbitraryOfPart } from './schema-arbitrary.ts';
 import { constraintsOf, integerRange, isBytes } from './value-constraints.ts';
 
-type AnyValue = fc.Arbitrary<Value>;
+type AnyValue = FastCheck.Arbitrary<Value>;
 
 /** One value of each type that can be encoded. */
-const oneOfEachType: AnyValue = fc.constantFrom<Value>(null, false, 0, 'other', new Uint8Array([1]), [], {});
+const oneOfEachType = (): AnyValue => fc.constantFrom<Value>(null, false, 0, 'other', new Uint8Array([1]), [], {});
 
 /** Values close to those of a part of a schema, most of which it refuses. */
 export function nearMissesOf(ast: SchemaAST.AST): AnyValue {
-  const misses = [oneOfEachType, ...ownMisses(ast)];
+  const misses = [oneOfEachType(), ...ownMisses(ast)];
   return fc.oneof(...misses.map((arbitrary, index) => ({ arbitrary, weight: index === 0 ? 1 : 3 })));
 }
 
@@ -35,7 +36,7 @@ function ownMisses(ast: SchemaAST.AST): AnyValue[] {
     case 'Union':
       return ast.types.flatMap(ownMisses);
     case 'Declaration':
-      return isBytes(ast) ? [aroundLengths(arbitraryOfPart(ast) as fc.Arbitrary<Uint8Array>)] : [];
+      return isBytes(ast) ? [aroundLengths(arbitraryOfPart(ast) as FastCheck.Arbitrary<Uint8Array>)] : [];
     default:
       return [];
   }
@@ -51,7 +52,7 @@ function nearNumbers(ast: SchemaAST.Number): readonly number[] {
 }
 
 function nearStrings(ast: SchemaAST.String): AnyValue[] {
-  const right = arbitraryOfPart(ast) as fc.Arbitrary<string>;
+  const right = arbitraryOfPart(ast) as FastCheck.Arbitrary<string>;
   const { maxLength } = constraintsOf(ast);
   const altered = fc.tuple(right, fc.constantFrom('', ' ', '\n', '\u0000', 'Ω')).map(([text, more]) => text + more);
   return [
@@ -62,11 +63,11 @@ function nearStrings(ast: SchemaAST.String): AnyValue[] {
   ];
 }
 
-const aroundLengths = (right: fc.Arbitrary<Uint8Array>): AnyValue =>
+const aroundLengths = (right: FastCheck.Arbitrary<Uint8Array>): AnyValue =>
   fc.tuple(right, fc.boolean()).map(([bytes, longer]) => (longer ? new Uint8Array([...bytes, 0]) : bytes.slice(1)));
 
 function nearLists(ast: SchemaAST.Arrays): AnyValue[] {
-  const right = arbitraryOfPart(ast) as fc.Arbitrary<Value[]>;
+  const right = arbitraryOfPart(ast) as FastCheck.Arbitrary<Value[]>;
   const { minLength, maxLength } = constraintsOf(ast);
   const [repeated] = ast.rest;
   const item = repeated ?? ast.elements[0];
@@ -82,7 +83,7 @@ const tooLong = (item: SchemaAST.AST, maxLength: number): AnyValue =>
 
 /** A valid map with one field missing, one too many, or one that is nearly valid. */
 function nearMaps(ast: SchemaAST.Objects): AnyValue[] {
-  const right = arbitraryOfPart(ast) as fc.Arbitrary<ValueMap>;
+  const right = arbitraryOfPart(ast) as FastCheck.Arbitrary<ValueMap>;
   const fields = ast.propertySignatures.filter(({ type }) => type._tag !== 'Literal');
   const without = ast.propertySignatures.map(({ name }) =>
     right.map((map) => Object.fromEntries(Object.entries(map).filter(([key]) => key !== name))));

@@ -9,6 +9,7 @@ import { linearize } from '../checker/linearizability.ts';
 import type { HistoricOperation, Linearization, SequentialSpecification } from '../checker/linearizability.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Observation } from '../kernel/properties.ts';
+import { callUser, warnOnce } from '../kernel/user-calls.ts';
 
 /** An invocation or return of a client; events are in the order of time. */
 export type HistoryEvent<Operation, Result> =
@@ -127,5 +128,9 @@ export function historyOf<Operation, Result>(
   observations: readonly Observation[],
   read: HistoryReader<Operation, Result>,
 ): readonly HistoryEvent<Operation, Result>[] {
-  return observations.flatMap((observation) => (observation.honest ? (read(observation) ?? []) : []));
+  const what = 'the reader of `historyOf`';
+  const honest = observations.filter((observation) => observation.honest);
+  const history = honest.flatMap((observation) => callUser(what, () => read(observation)) ?? []);
+  if (history.length === 0) warnOnce(`${what} returned no event, so nothing is checked: return one for each operation`);
+  return history;
 }

@@ -4,10 +4,11 @@
  * A valid message passes the check that every receiver makes; a hostile one fails it, so that the host
  * refuses it before it reaches an actor. The test decides who sends them, and when.
  */
-import * as fc from 'fast-check';
+import type * as FastCheck from 'fast-check';
 import { assert } from '../kernel/assert.ts';
 import type { Message } from '../kernel/contract.ts';
 import type { MessageDefinition, ProtocolDefinition } from '../protocols/define.ts';
+import { fc } from './fast-check.ts';
 import { nearMissesOf } from './hostile-values.ts';
 import { valuesOf } from './schema-arbitrary.ts';
 
@@ -15,16 +16,16 @@ export interface MessageChoice {
   /** The kinds to draw; all kinds of the protocol where it is left out. */
   readonly kinds?: readonly string[];
   /** Arbitraries that replace the derived ones, by field: such as ids of existing nodes. */
-  readonly fields?: Readonly<Record<string, fc.Arbitrary<unknown>>>;
+  readonly fields?: Readonly<Record<string, FastCheck.Arbitrary<unknown>>>;
 }
 
 /** Messages that the protocol allows. The arbitrary of a field must satisfy the schema. */
-export function messagesOf(protocol: ProtocolDefinition, choice: MessageChoice = {}): fc.Arbitrary<Message> {
+export function messagesOf(protocol: ProtocolDefinition, choice: MessageChoice = {}): FastCheck.Arbitrary<Message> {
   return fc.oneof(...chosen(protocol, choice).map((definition) => messagesOfKind(definition, choice.fields ?? {})));
 }
 
-function messagesOfKind(definition: MessageDefinition, fields: NonNullable<MessageChoice['fields']>): fc.Arbitrary<Message> {
-  const derived = valuesOf(definition.schema) as unknown as fc.Arbitrary<Message>;
+function messagesOfKind(definition: MessageDefinition, fields: NonNullable<MessageChoice['fields']>): FastCheck.Arbitrary<Message> {
+  const derived = valuesOf(definition.schema) as unknown as FastCheck.Arbitrary<Message>;
   const own = Object.entries(fields).filter(([name]) => definition.fields.has(name));
   if (own.length === 0) return derived;
   return fc.tuple(derived, fc.record(Object.fromEntries(own))).map(([message, given]) => {
@@ -36,9 +37,9 @@ function messagesOfKind(definition: MessageDefinition, fields: NonNullable<Messa
 }
 
 /** Messages with the protocol's kinds that it does not allow. */
-export function hostileMessagesOf(protocol: ProtocolDefinition, choice: Pick<MessageChoice, 'kinds'> = {}): fc.Arbitrary<Message> {
+export function hostileMessagesOf(protocol: ProtocolDefinition, choice: Pick<MessageChoice, 'kinds'> = {}): FastCheck.Arbitrary<Message> {
   return fc.oneof(...chosen(protocol, choice).map((definition) => {
-    const near = nearMissesOf(definition.schema.ast) as fc.Arbitrary<unknown>;
+    const near = nearMissesOf(definition.schema.ast) as FastCheck.Arbitrary<unknown>;
     return near.filter((value): value is Message => hasKind(value, definition.kind) && !definition.accepts(value));
   }));
 }

@@ -5,8 +5,10 @@
  * fast-check draws and shrinks the sequence. A failure reports the shortest sequence found, its inputs as
  * lines to paste, and the parameters that repeat the draw.
  */
-import * as fc from 'fast-check';
+import type * as FastCheck from 'fast-check';
+import { anObject, callUser, checkedAnswer, warnOnce } from '../kernel/user-calls.ts';
 import type { ActorHarness } from './actor-harness.ts';
+import { fc } from './fast-check.ts';
 import { replayWords } from './replay-words.ts';
 
 /** One step of the model and the actor. */
@@ -23,8 +25,8 @@ export interface ModelTestOptions<Model extends object> {
   readonly model: () => Model;
   readonly actor: () => ActorHarness;
   /** The kinds of steps; each sequence mixes them. */
-  readonly steps: readonly fc.Arbitrary<ModelStep<Model>>[];
-  /** Throws where model and actor disagree; called before the first step and after each. */
+  readonly steps: readonly FastCheck.Arbitrary<ModelStep<Model>>[];
+  /** Throws or returns false where model and actor disagree; called before the first step and after each. */
   readonly agree?: (model: Readonly<Model>, actor: ActorHarness) => void;
   /** Steps of one sequence at most; 40 where it is left out. */
   readonly stepsMax?: number;
@@ -32,7 +34,11 @@ export interface ModelTestOptions<Model extends object> {
   readonly replayPath?: string;
 }
 
-class StepCommand<Model extends object> implements fc.Command<Model, ActorHarness> {
+function checkAgreement(answer: unknown): void {
+  if (checkedAnswer('`agree`', answer) === false) throw new Error('`agree` returned false');
+}
+
+class StepCommand<Model extends object> implements FastCheck.Command<Model, ActorHarness> {
   readonly #step: ModelStep<Model>;
   readonly #agree: ModelTestOptions<Model>['agree'];
 
@@ -42,12 +48,16 @@ class StepCommand<Model extends object> implements fc.Command<Model, ActorHarnes
   }
 
   check(model: Readonly<Model>): boolean {
-    return this.#step.possible?.(model) ?? true;
+    if (this.#step.possible === undefined) return true;
+    const what = `\`possible\` of the step "${this.#step.words}"`;
+    const isPossible = callUser(what, () => this.#step.possible?.(model));
+    if (isPossible === undefined) warnOnce('`possible` of a step returned undefined, which counts as true: return true or false');
+    return isPossible ?? true;
   }
 
   run(model: Model, actor: ActorHarness): void {
-    this.#step.take(model, actor);
-    this.#agree?.(model, actor);
+    checkedAnswer(`\`take\` of the step "${this.#step.words}"`, this.#step.take(model, actor));
+    checkAgreement(this.#agree?.(model, actor));
   }
 
   toString(): string {
@@ -59,7 +69,7 @@ class StepCommand<Model extends object> implements fc.Command<Model, ActorHarnes
 const replayComment = / ?\/\*replayPath="([^"]*)"\*\/$/u;
 
 /** Runs drawn sequences of steps, and throws with the shortest one at which model and actor disagree. */
-export function modelTest<Model extends object>(options: ModelTestOptions<Model>, parameters: fc.Parameters<unknown> = {}): void {
+export function modelTest<Model extends object>(options: ModelTestOptions<Model>, parameters: FastCheck.Parameters<unknown> = {}): void {
   const { steps, agree, stepsMax = 40, replayPath } = options;
   const both = steps.map((drawn) => drawn.map((step) => new StepCommand(step, agree)));
   const commands = fc.commands(both, { maxCommands: stepsMax, ...(replayPath === undefined ? {} : { replayPath }) });
@@ -67,7 +77,7 @@ export function modelTest<Model extends object>(options: ModelTestOptions<Model>
     const run = runOf(sequence, options);
     if (run.error !== undefined) throw run.error;
   });
-  const details = fc.check(property, parameters as fc.Parameters<[Iterable<fc.Command<Model, ActorHarness>>]>);
+  const details = fc.check(property, parameters as FastCheck.Parameters<[Iterable<FastCheck.Command<Model, ActorHarness>>]>);
   if (!details.failed) return;
   if (details.counterexample === null) throw new Error(fc.defaultReportMessage(details) ?? 'the property failed before its first run');
   // The counterexample is run once more to get its inputs; an actor is a fold, so they are the same.
@@ -88,14 +98,15 @@ export function modelTest<Model extends object>(options: ModelTestOptions<Model>
 
 /** One sequence, taken from the start. */
 function runOf<Model extends object>(
-  sequence: Iterable<fc.Command<Model, ActorHarness>>,
+  sequence: Iterable<FastCheck.Command<Model, ActorHarness>>,
   { model, actor, agree }: ModelTestOptions<Model>,
 ): { readonly actor?: ActorHarness; readonly error?: unknown } {
   let real: ActorHarness | undefined;
   try {
     fc.modelRun(() => {
-      const first = { model: model(), real: (real = actor()) };
-      agree?.(first.model, first.real);
+      real = callUser('`actor`', actor, anObject);
+      const first = { model: callUser('`model`', model, anObject), real };
+      checkAgreement(agree?.(first.model, first.real));
       return first;
     }, sequence);
     return real === undefined ? {} : { actor: real };

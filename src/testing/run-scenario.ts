@@ -11,6 +11,7 @@ import type { FailureShape } from '../judge/failure-shape.ts';
 import type { Finding, VerdictClass } from '../judge/verdict.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Observation } from '../kernel/properties.ts';
+import { warnOnce } from '../kernel/user-calls.ts';
 import { SectionRefused } from '../protocols/define.ts';
 import { readDataFiles } from '../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../scenario/data/data-folders.ts';
@@ -121,6 +122,7 @@ export async function scenarioOf(source: ScenarioSource, options: ScenarioOption
   const changes = withFaults(text, file, overrides, options.faults ?? []);
   const loaded = await loadScenario({ file, text, overrides, changes, systems, givenRoles: options.roles ?? [] });
   if (loaded.kind === 'refused') throw new ScenarioRefused(loaded.problems.map(problemText).join('\n'));
+  for (const note of loaded.notes) if (note.startsWith('warning: ')) warnOnce(note.slice('warning: '.length));
   return { ...loaded, file };
 }
 

@@ -5,8 +5,9 @@
  * test's own requirements. A failure is written as a scenario file with an explanation, which runs from the
  * command line (kept-failure.ts).
  */
-import * as fc from 'fast-check';
+import type * as FastCheck from 'fast-check';
 import type { VerdictClass } from '../judge/verdict.ts';
+import { fc } from './fast-check.ts';
 import { faultsOf } from './fault-arbitrary.ts';
 import type { FaultChoice, FaultInWords } from './fault-arbitrary.ts';
 import { keepFailure } from './kept-failure.ts';
@@ -25,14 +26,14 @@ export type ScenarioCase = {
 export interface ScenarioPropertyOptions extends Omit<RunOptions, 'seed' | 'set' | 'faults'> {
   readonly scenario: ScenarioSource;
   /** Seeds to draw from; all numbers of 31 bits where it is left out. */
-  readonly seeds?: fc.Arbitrary<number>;
+  readonly seeds?: FastCheck.Arbitrary<number>;
   /** Arbitraries for settings, by path. */
-  readonly settings?: Readonly<Record<string, fc.Arbitrary<unknown>>>;
+  readonly settings?: Readonly<Record<string, FastCheck.Arbitrary<unknown>>>;
   /** Faults in addition to those of the scenario: a choice of kinds, or an arbitrary; none where it is left out. */
-  readonly faults?: FaultChoice | fc.Arbitrary<readonly FaultInWords[]>;
+  readonly faults?: FaultChoice | FastCheck.Arbitrary<readonly FaultInWords[]>;
   /** Verdicts that count as success; `pass` and `vacuous` where it is left out. */
   readonly accepted?: readonly VerdictClass[];
-  /** Throws where an accepted run does not meet the test's own requirements. */
+  /** Throws or returns false where an accepted run does not meet the test's own requirements. */
   readonly require?: (run: ScenarioRun) => void | Promise<void>;
   /** The folder for scenarios of failures; `orrery-failures` in the working folder where it is left out. */
   readonly keepIn?: string;
@@ -67,7 +68,7 @@ export class ScenarioFailed extends Error {
 }
 
 /** The arbitrary for the cases of a scenario. Throws `ScenarioRefused` where the scenario itself is not valid. */
-export async function casesOf(property: ScenarioPropertyOptions): Promise<fc.Arbitrary<ScenarioCase>> {
+export async function casesOf(property: ScenarioPropertyOptions): Promise<FastCheck.Arbitrary<ScenarioCase>> {
   const { seeds, settings = {}, faults, ...options } = property;
   const loaded = await scenarioOf(options.scenario, options);
   const lists = faults === undefined ? fc.constant([]) : isArbitrary(faults) ? faults : faultsOf(loaded, faults);
@@ -80,7 +81,7 @@ export async function casesOf(property: ScenarioPropertyOptions): Promise<fc.Arb
 }
 
 /** The property itself, for other runners of fast-check; `assertScenario` also writes the scenario of a failure. */
-export async function scenarioProperty(options: ScenarioPropertyOptions): Promise<fc.IAsyncProperty<[ScenarioCase]>> {
+export async function scenarioProperty(options: ScenarioPropertyOptions): Promise<FastCheck.IAsyncProperty<[ScenarioCase]>> {
   return fc.asyncProperty(await casesOf(options), async (drawn) => {
     await runCase(options, drawn);
   });
@@ -92,7 +93,7 @@ export async function scenarioProperty(options: ScenarioPropertyOptions): Promis
  */
 export async function assertScenario(
   options: ScenarioPropertyOptions,
-  parameters: fc.Parameters<[ScenarioCase]> = {},
+  parameters: FastCheck.Parameters<[ScenarioCase]> = {},
 ): Promise<void> {
   const details = await fc.check(await scenarioProperty(options), parameters);
   if (!details.failed) return;
@@ -126,7 +127,8 @@ async function runCase(options: ScenarioPropertyOptions, drawn: ScenarioCase): P
     throw new ScenarioFailed(`${run.scenario.name} ends in ${run.verdict}: ${property}${first?.message ?? 'nothing was found'}`, run);
   }
   try {
-    await require?.(run);
+    const answer: unknown = await require?.(run);
+    if (answer === false) throw new Error('`require` returned false');
   } catch (error) {
     const words = error instanceof Error ? error.message : String(error);
     throw new ScenarioFailed(`${run.scenario.name} ends in ${run.verdict}, and is not as required: ${words}`, run, { cause: error });
@@ -135,6 +137,6 @@ async function runCase(options: ScenarioPropertyOptions, drawn: ScenarioCase): P
 
 type DrawnFaults = NonNullable<ScenarioPropertyOptions['faults']>;
 
-function isArbitrary(faults: DrawnFaults): faults is fc.Arbitrary<readonly FaultInWords[]> {
+function isArbitrary(faults: DrawnFaults): faults is FastCheck.Arbitrary<readonly FaultInWords[]> {
   return 'generate' in faults;
 }

@@ -10,11 +10,12 @@ import * as EffectArbitrary from 'effect/Arbitrary';
 import * as Effect from 'effect/Effect';
 import * as Schema from 'effect/Schema';
 import type * as SchemaAST from 'effect/SchemaAST';
-import * as fc from 'fast-check';
+import type * as FastCheck from 'fast-check';
 import { assert, InvariantViolation } from '../kernel/assert.ts';
+import { fc } from './fast-check.ts';
 import { constraintsOf, integerRange, isBytes, lengthRange } from './value-constraints.ts';
 
-type Anything = fc.Arbitrary<unknown>;
+type Anything = FastCheck.Arbitrary<unknown>;
 
 /** Consecutive values that a filter may refuse before the draw fails. */
 const refusalsMax = 20_000;
@@ -29,8 +30,8 @@ const branchesMax = 3;
 const absent = Symbol('absent');
 
 /** Values of a schema. Where a filter refuses almost every value, drawing throws an error with advice. */
-export function valuesOf<S extends Schema.Constraint>(schema: S): fc.Arbitrary<S['Type']> {
-  return arbitraryOfPart(schema.ast) as fc.Arbitrary<S['Type']>;
+export function valuesOf<S extends Schema.Constraint>(schema: S): FastCheck.Arbitrary<S['Type']> {
+  return arbitraryOfPart(schema.ast) as FastCheck.Arbitrary<S['Type']>;
 }
 
 /** Cache of derived arbitraries: schemas share parts, and near misses need each part again. */
@@ -136,7 +137,7 @@ class Compiler {
   }
 
   /** A list; one whose items may recurse is mostly short, and empty at the greatest depth. */
-  #list(item: SchemaAST.AST, bounds: { readonly minLength: number; readonly maxLength?: number }): fc.Arbitrary<unknown[]> {
+  #list(item: SchemaAST.AST, bounds: { readonly minLength: number; readonly maxLength?: number }): FastCheck.Arbitrary<unknown[]> {
     if (!leadsDeeper(item) || bounds.minLength > 0) return fc.array(this.compile(item), bounds);
     const short = fc.array(this.compile(item), { maxLength: Math.min(branchesMax, bounds.maxLength ?? branchesMax) });
     return fc.oneof(this.#depth, fc.constant<unknown[]>([]), short);
@@ -150,7 +151,7 @@ class Compiler {
     const named = fc.record(Object.fromEntries(fields) as Record<string, Anything>, { noNullPrototype: true })
       .map((drawn) => Object.fromEntries(Object.entries(drawn).filter(([, value]) => value !== absent)));
     const others = ast.indexSignatures.map(({ parameter, type }) =>
-      fc.dictionary(this.compile(parameter) as fc.Arbitrary<string>, this.compile(type), { noNullPrototype: true }));
+      fc.dictionary(this.compile(parameter) as FastCheck.Arbitrary<string>, this.compile(type), { noNullPrototype: true }));
     if (others.length === 0) return named;
     return fc.tuple(named, ...others).map(([own, ...more]) => Object.assign({}, ...more, own) as unknown);
   }
@@ -195,7 +196,7 @@ function leadsDeeper(ast: SchemaAST.AST): boolean {
 /** Most whole numbers are drawn from a span of this size, so that rounds and counts get realistic values. */
 const nearSpan = 20;
 
-function numbers(ast: SchemaAST.Number): fc.Arbitrary<number> {
+function numbers(ast: SchemaAST.Number): FastCheck.Arbitrary<number> {
   const constraints = constraintsOf(ast);
   if (constraints.number === 'integer') {
     const { min, max } = integerRange(constraints);
@@ -212,7 +213,7 @@ function numbers(ast: SchemaAST.Number): fc.Arbitrary<number> {
   });
 }
 
-function strings(ast: SchemaAST.String): fc.Arbitrary<string> {
+function strings(ast: SchemaAST.String): FastCheck.Arbitrary<string> {
   const constraints = constraintsOf(ast);
   const [pattern] = constraints.patterns ?? [];
   if (pattern === undefined) return fc.string(lengthRange(constraints));

@@ -94,7 +94,11 @@ describe('bad input is named with file, line, key and the nearest right word', (
     ['an unknown measure', 'accuracy:', 'acuracy:', 'unknown measure "acuracy"; did you mean "accuracy"?'],
     ['an unreadable bound', '>= 0.90', 'about 0.9', 'expected a comparison such as ">= 0.90" or "< 5%"'],
     ['a bound twice', '  - sometimes: a round', `${'  - always: { accuracy: "> 0" }\n'.repeat(2)}  - sometimes: a round`, 'expected twice'],
-    ['no sometimes', '  - sometimes: a round closed without full attendance\n', '', 'needs at least one "sometimes"'],
+    [
+      'nothing that has to happen',
+      '  - sometimes: a round closed without full attendance\n  - eventually: { accuracy: ">= 0.90", within: 20 rounds }\n',
+      '', 'needs at least one "sometimes"',
+    ],
     ['a missing name', 'name: base\n', '', 'base.yaml:1:1: name: is missing'],
     ['duplication on streams', 'loss: 0.5%', 'duplicate: 1%', 'network.duplicate: cannot happen on a stream'],
     ['no nodes at all', '{ bootstrap: 3, aggregator: 1, worker: 40, client: 2 }', '{ worker: 0 }', 'nodes: has no nodes'],

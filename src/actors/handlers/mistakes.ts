@@ -1,6 +1,10 @@
 /** Checks of what users give to `protocol`, `role` and the properties. Node runs TypeScript without checking its types. */
 import * as Schema from 'effect/Schema';
 import { editDistance } from '../../kernel/misspelt.ts';
+import { unencodableIn } from '../../kernel/plain-values.ts';
+import { isChangeOfFrozen } from '../../kernel/user-calls.ts';
+
+export { frozen } from '../../kernel/plain-values.ts';
 
 type Table = Readonly<Record<string, unknown>>;
 
@@ -31,6 +35,9 @@ export function checkHandlers(owner: string, handlers: object): void {
   for (const [name, handler] of Object.entries(handlers)) {
     if (typeof handler !== 'function') throw new Error(`the handler "${name}" of ${owner} is not a function`);
     if (handler.constructor.name === 'AsyncFunction') throw asyncHandler(name, owner);
+    if (handler.constructor.name.endsWith('GeneratorFunction')) {
+      throw new Error(`the handler "${name}" of ${owner} is a generator, which would never run: leave out the \`*\``);
+    }
   }
 }
 
@@ -52,34 +59,16 @@ export function wrongFields(owner: string, fields: Schema.Struct.Fields, given: 
       Schema.decodeUnknownSync(Schema.toType(Schema.Struct({ [name]: schema })))(given);
     } catch (error) {
       if (given[name] === undefined) return new Error(`${owner} needs a value for its field "${name}"`);
-      return new Error(`the field "${name}" of ${owner} is wrong: ${(error as Error).message.replaceAll(/\s+/gu, ' ')}`);
+      const reason = unencodableIn(given[name], name) ?? (error as Error).message.replaceAll(/\s+/gu, ' ');
+      return new Error(`the field "${name}" of ${owner} is wrong: ${reason}`);
     }
   }
   return new Error(`${owner} does not fit its schema`);
 }
 
-/** Freezes a plain value in depth, so that a change in place throws. Frozen parts are skipped: a step pays for what is new. */
-export function frozen<T>(value: T, field: string): T {
-  if (value === undefined || typeof value === 'function') throw notPlain(field, value === undefined ? 'undefined' : 'a function');
-  if (typeof value !== 'object' || value === null || value instanceof Uint8Array || Object.isFrozen(value)) return value;
-  const prototype = Object.getPrototypeOf(value) as object | null;
-  const maker = prototype === Object.prototype ? 'Object' : (prototype?.constructor?.name ?? 'Object');
-  if (maker === 'Array') for (const part of Object.values(value)) frozen(part, field);
-  else if (maker === 'Object') for (const key of Object.keys(value)) frozen((value as Table)[key], key);
-  else throw notPlain(field, `a ${maker}`);
-  return Object.freeze(value);
-}
-
-function notPlain(field: string, found: string): Error {
-  return new Error(`"${field}" holds ${found}, which cannot be stored: use plain objects, arrays, numbers, strings, booleans or null`);
-}
-
-/** How V8, SpiderMonkey and JavaScriptCore refuse a change of a frozen value. */
-const frozenPattern = /read.?only|not extensible|delete property|non-configurable|non-writable|only a getter|getter-only/u;
-
 /** Adds advice to the engine's error about a change in place. The error keeps its stack, which has the user's line. */
 export function explained(error: unknown, advice: string): unknown {
-  if (error instanceof TypeError && frozenPattern.test(error.message)) {
+  if (isChangeOfFrozen(error)) {
     error.message = `state and messages cannot be changed in place: ${advice} (${error.message})`;
   }
   return error;

@@ -3,6 +3,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { ArmCommand, CancelCommand, Stamp } from '../../kernel/contract.ts';
 import { choose, uniform } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { copyOf } from '../../kernel/plain-values.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { dimensions, readQuantity } from '../../kernel/units.ts';
 import type { VaultCall } from '../../kernel/vault.ts';
@@ -111,6 +112,8 @@ export interface RoleFacts {
   readonly timers: ReadonlyMap<string, string>;
   readonly disk: object;
   readonly concludes: boolean;
+  /** Protects a value from later changes: freezes it and, unless the role is `immutable`, copies its bytes. */
+  readonly keep: typeof frozen;
 }
 
 /** A step under way. Its context is a copy of the one before. */
@@ -155,7 +158,7 @@ export function nodeOf(role: RoleFacts, draft: Draft, event: Stamp & Origin): Ro
   // A context that was read from a checkpoint is not frozen yet.
   const node: Omit<RoleNode<RoleTypes>, 'state'> & Origin & WithContext = {
     self: context.self, incarnation: context.incarnation, from: event.from, session: event.session, send, observe,
-    known: frozen(context.known, 'known'), options: frozen(context.options, 'options'),
+    known: frozen(context.known, 'known'), options: role.keep(context.options, 'options'),
     set(changes) {
       if (typeof changes !== 'object') throw new Error('set takes the fields that change, as in set({ count: state.count + 1 })');
       checkKeys(`the state of ${role.owner} has no field`, changes, Object.keys(context.state));
@@ -165,18 +168,18 @@ export function nodeOf(role: RoleFacts, draft: Draft, event: Stamp & Origin): Ro
     every: (period, timer) => startTimer(role, draft, timer, period, true),
     cancel: (timer) => void cancelTimer(role, draft, timer),
     save: (key, value) => saveRecord(role, draft, key, value),
-    compute: (task, key, input) => void commands.push(compute(task, key, input)),
+    compute: (task, key, input) => void commands.push(compute(task, key, copyOf(input))),
     vault(ticket, ...calls) {
       if (calls.length === 0 || calls.some((call) => typeof call?.act !== 'string')) {
         throw new Error('vault takes a ticket and calls of acts, as in vault(\'key\', makeKey.call({}))');
       }
-      commands.push(vault(frozen(ticket, 'ticket'), ...frozen(calls, 'input')));
+      commands.push(vault(role.keep(ticket, 'ticket'), ...role.keep(calls, 'input')));
     },
     sendSealed(to, session, kind, data?: object) {
       if (typeof session !== 'string' || typeof kind !== 'string') throw new Error('sendSealed takes a node, a session, a kind and fields');
       commands.push({ ...role.checked.send(to, kind, data), session });
     },
-    answer: (id, result) => void commands.push(answer(id, frozen(result, 'result'))),
+    answer: (id, result) => void commands.push(answer(id, role.keep(result, 'result'))),
     decline: (id, reason) => void commands.push(decline(id, reason)),
     reject: (reason, data) => void commands.push(reject(reason, data)),
     pick(items) {
@@ -214,14 +217,15 @@ function startTimer(role: RoleFacts, draft: Draft, timer: string, delay: string 
   draft.commands.push({ type: 'arm', id, delayUs, event: id });
 }
 
-function saveRecord({ owner, disk, checked }: RoleFacts, { context, commands }: Draft, key: string, value: Value): AfterSave<Kinds, Kinds> {
+function saveRecord(role: RoleFacts, { context, commands }: Draft, key: string, value: Value): AfterSave<Kinds, Kinds> {
+  const { owner, disk, checked, keep } = role;
   if (!Object.hasOwn(disk, key)) throw unknownName(`the \`disk\` of ${owner} has no record`, key, Object.keys(disk));
   // The lowest free number: a counter would give the checker states without end.
   let number = 1;
   while (`save-${number}` in context.saving) number += 1;
-  const pending: PendingSave = { value: frozen(value, key), commands: [] };
+  const pending: PendingSave = { value: keep(value, key), commands: [] };
   context.saving = { ...context.saving, [`save-${number}`]: pending };
-  commands.push(save(key, value, `save-${number}`));
+  commands.push(save(key, keep(value, key), `save-${number}`));
   const later = speakerInto(pending.commands, checked);
   const afterSave: AfterSave<Kinds, Kinds> = {
     thenSend(to, kind, ...data) {

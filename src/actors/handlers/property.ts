@@ -4,6 +4,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { factOf, satisfied } from '../../kernel/properties.ts';
 import type { Fact, Observation, Outcome, Property, PropertyKind } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { asyncMistake, isPromise } from '../../kernel/user-calls.ts';
 import { worldKinds } from '../../kernel/world-kinds.ts';
 import { checkCall, checkHandlers, checkKeys, frozen } from './mistakes.ts';
 import { checkProtocol } from './protocol.ts';
@@ -55,6 +56,7 @@ const makerOf = (kind: PropertyKind): PropertyMaker => (name, parts) => {
       const fact = (words = `observed ${observation.kind} ${JSON.stringify(data)}`): Fact => factOf(observation, words);
       const answer = on[observation.kind]!(data, { memory, node, at, fact });
       if (typeof answer === 'boolean') return answer ? satisfied : { applies: true, holds: false, facts: [fact()] };
+      if (isPromise(answer)) throw asyncMistake('its handler');
       if (answer?.applies === undefined) {
         throw new Error(`its handler returned ${String(answer)}: return true, false, violated(…) or irrelevant`);
       }

@@ -3,11 +3,13 @@ import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { RecordCommand, SendCommand } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { frozenWithOwnBytes } from '../../kernel/plain-values.ts';
+import type { frozen } from '../../kernel/plain-values.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { defineMessage, defineProtocol, PrivateRefSchema } from '../../protocols/define.ts';
 import type { Measure, ProtocolDefinition, SectionDefinition } from '../../protocols/define.ts';
 import { observe, send } from '../define.ts';
-import { checkCall, checkKeys, checkSchemas, frozen, unknownName, wrongFields } from './mistakes.ts';
+import { checkCall, checkKeys, checkSchemas, unknownName, wrongFields } from './mistakes.ts';
 
 export type Fields = Schema.Struct.Fields;
 /** The fields of each kind of message or observation. */
@@ -97,7 +99,8 @@ export interface CheckedCommands {
   observe(kind: string, data?: object): RecordCommand;
 }
 
-export function commandsOf({ name, messages, fields }: Protocol): CheckedCommands {
+/** `keep` protects the data of a command from later changes. */
+export function commandsOf({ name, messages, fields }: Protocol, keep: typeof frozen = frozenWithOwnBytes): CheckedCommands {
   const sent = new Map(messages.map(({ kind, accepts }) => [kind, accepts]));
   const observed = new Map(Object.entries(fields.observations).map(([kind, own]) => [kind, acceptanceOf(Schema.Struct(own))]));
   return {
@@ -113,14 +116,14 @@ export function commandsOf({ name, messages, fields }: Protocol): CheckedCommand
       const isValid = accepts(message) && !Object.hasOwn(data ?? message, '__proto__');
       if (!isValid) throw wrongFields(`the message ${kind}`, fields.messages[kind]!, { ...data });
       // It is encoded after the step, so a later change of a list in it would be sent too.
-      return send(to, frozen(message, kind));
+      return send(to, keep(message, kind));
     },
     observe(kind, data) {
       const accepts = observed.get(kind);
       if (accepts === undefined) throw unknownName(`the protocol "${name}" has no observation`, kind, [...observed.keys()]);
       const copy: ValueMap = { ...data };
       if (!accepts(copy)) throw wrongFields(`the observation "${kind}"`, fields.observations[kind]!, copy);
-      return observe(kind, frozen(copy, kind));
+      return observe(kind, keep(copy, kind));
     },
   };
 }

@@ -2,7 +2,9 @@
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
+import { copyOf, frozenWithOwnBytes } from '../../kernel/plain-values.ts';
 import type { Property } from '../../kernel/properties.ts';
+import { anObject, checkedAnswer } from '../../kernel/user-calls.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { defineProtocol } from '../../protocols/define.ts';
 import { raftInvariants, raftObservations, raftPhrases } from '../../protocols/raft/invariants.ts';
@@ -13,7 +15,7 @@ import { defineRole } from '../define.ts';
 import type { IssuedCommand, RoleDefinition } from '../define.ts';
 import { replicaChart } from '../raft/replica.ts';
 import { seatPoints } from '../raft/seat.ts';
-import { checkCall, checkHandlers, checkKeys, checkSchemas, explained, frozen, wrongFields } from './mistakes.ts';
+import { checkCall, checkHandlers, checkKeys, checkSchemas, explained, wrongFields } from './mistakes.ts';
 import { speakerInto, without } from './node.ts';
 import type { Speaker } from './node.ts';
 import { byStanding } from './property.ts';
@@ -37,6 +39,8 @@ export interface ReplicaParts<Messages extends Kinds, Observations extends Kinds
   }>;
   readonly properties?: readonly Property[];
 }
+
+const fieldsOf = (request: Message): ValueMap => frozenWithOwnBytes(without(request, 'kind'), request.kind);
 
 const raftSection = sectionOf('raft', raftOptionFields);
 
@@ -64,7 +68,8 @@ export function replica<Messages extends Kinds, Observations extends Kinds, Stat
     start: checkedState(first, `the state of ${owner}`),
     apply(state, request) {
       try {
-        const after = apply[request.kind]!(frozen(without(request, 'kind'), request.kind), frozen(state, 'state'));
+        const after = apply[request.kind]!(fieldsOf(request), frozenWithOwnBytes(state, 'state'));
+        checkedAnswer(`apply.${request.kind}`, after, { ...anObject, words: 'the new state' });
         return checkedState(after, `the state that apply.${request.kind} returns`);
       } catch (error) {
         throw explained(error, 'return a new state');
@@ -86,7 +91,8 @@ export function replica<Messages extends Kinds, Observations extends Kinds, Stat
       asks: Object.fromEntries(Object.keys(apply).map((kind) => [kind, (request: Message) => request])),
       answer(request, state) {
         const commands: IssuedCommand[] = [];
-        answer[request.kind]?.(without(request, 'kind'), { ...speakerInto(commands, checked), state: frozen(state, 'state') });
+        const leader = { ...speakerInto(commands, checked), state: frozenWithOwnBytes(state, 'state') };
+        checkedAnswer(`answer.${request.kind}`, answer[request.kind]?.(copyOf(without(request, 'kind')), leader));
         return commands;
       },
     }),

@@ -9,8 +9,10 @@ import type { AnyStateMachine } from 'xstate';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { HostEvent, Stamp, StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { copyOf, frozenWithOwnBytes } from '../../kernel/plain-values.ts';
 import type { Property } from '../../kernel/properties.ts';
 import type { RecoveryRule } from '../../kernel/recovery.ts';
+import { isPromise } from '../../kernel/user-calls.ts';
 import { act, defineRole, roleSetup } from '../define.ts';
 import type { IssuedCommand, RoleDefinition } from '../define.ts';
 import { asyncHandler, checkCall, checkHandlers, checkKeys, explained, frozen } from './mistakes.ts';
@@ -58,6 +60,8 @@ export interface RoleParts<
   readonly state?: State;
   /** The records that it saves, each with the value that `start` gets while the disk has none. */
   readonly disk?: Disk;
+  /** Promises that no handler changes bytes in place, which saves copying them. */
+  readonly immutable?: boolean;
   readonly properties?: readonly Property[];
   /** How a node is restored from a backup. */
   readonly recovery?: RecoveryRule;
@@ -75,7 +79,7 @@ type Handle = (node: RoleNode<RoleTypes>, event: AnyEvent, draft: Draft) => unkn
 
 const partNames = [
   'protocol', 'knows', 'options', 'state', 'disk', 'properties', 'start', 'on', 'timers', 'about', 'concludes', 'tasks', 'ticks',
-  'adversaries', 'acts', 'ciphers', 'operations', 'recovery',
+  'adversaries', 'acts', 'ciphers', 'operations', 'recovery', 'immutable',
 ];
 
 /** Defines a role by its handlers. A role with states of its own writes a chart and calls `defineRole`. */
@@ -92,6 +96,7 @@ export function role<
     ...sectionOf(name, parts.options), ...byStanding(parts.properties),
     ...(parts.acts && { acts: parts.acts }), ...(parts.ciphers && { ciphers: parts.ciphers }),
     ...(parts.operations && { operations: parts.operations }), ...(parts.recovery && { recovery: parts.recovery }),
+    ...(parts.immutable === true && { immutable: true }),
     ...(parts.on?.deviceRead && { sensesDevice: () => true }),
   });
 }
@@ -114,16 +119,20 @@ function checkParts(owner: string, { protocol, on, timers = {}, start, state = {
 function chartOf(name: string, parts: AnyParts): AnyStateMachine {
   const { protocol, disk = {}, timers = {}, concludes = false, start } = parts;
   const events = new Map(Object.keys(timers).map((timer) => [timer, `xstate.after.${timer}.${name}.running`]));
-  const facts: RoleFacts = { owner: `the role "${name}"`, checked: commandsOf(protocol), timers: events, disk, concludes };
+  const keep = parts.immutable === true ? frozen : frozenWithOwnBytes;
+  const checked = commandsOf(protocol, keep);
+  const facts: RoleFacts = { owner: `the role "${name}"`, checked, timers: events, disk, concludes, keep };
+  // The copy is frozen in depth, even if its author froze only the top.
+  const state = frozen(copyOf(parts.state ?? {}), 'state');
   const restore: Handle = (node, { records, damaged }) =>
-    start?.(node, frozen({ ...disk, ...(records as ValueMap) }, 'disk'), damaged as readonly string[]);
+    start?.(node, keep({ ...disk, ...(records as ValueMap) }, 'disk'), damaged as readonly string[]);
   const on = Object.fromEntries(Array.from(handlesOf(parts, events), ([type, handler, handle]) =>
     [type, { actions: actionOf(facts, handler, handle) }]));
   return roleSetup<HandlerContext, AnyEvent>()
     .extend({ guards: { finished: ({ context }) => context.finished && Object.keys(context.saving).length === 0 } })
     .createMachine({
       id: name,
-      context: ({ input }) => firstContext(name, parts, input),
+      context: ({ input }) => firstContext(name, { ...parts, state }, input),
       initial: 'starting',
       states: {
         starting: { on: { restored: { target: 'running', actions: actionOf(facts, 'start', restore) } } },
@@ -174,13 +183,15 @@ function actionOf(facts: RoleFacts, handler: string, handle: Handle): ReturnType
     // After `finish` a node only waits for its saves.
     if (context.finished && !diskEvents.includes(event.type)) return {};
     const draft: Draft = { context: { ...context }, commands: [] };
+    // Bytes cannot be frozen, so each step gets its own.
+    draft.context.state = facts.keep(context.state, 'state');
     let returned: unknown;
     try {
       returned = handle(nodeOf(facts, draft, event), event, draft);
     } catch (error) {
       throw explained(error, 'give new values to set({ … }) and send');
     }
-    if (typeof returned === 'object' && returned !== null && 'then' in returned) throw asyncHandler(handler, facts.owner);
+    if (isPromise(returned)) throw asyncHandler(handler, facts.owner);
     if (typeof returned === 'object' && returned !== null && !Array.isArray(returned) && !('thenSend' in returned)) {
       throw new Error(`the handler "${handler}" returns an object, which has no effect: call set, send or observe of its node`);
     }

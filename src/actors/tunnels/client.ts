@@ -14,6 +14,7 @@ function stepOf(node: EndNode<ClientState>, work: (manager: Manager) => void): v
 }
 
 export const tunnelClient: RoleDefinition = role('tunnel-client', {
+  immutable: true,
   about: 'The end of a tunnel that chooses a route, keeps a second one warm, and moves its session when the first falls silent.',
   protocol: tunnelProtocol,
   knows: ['gateway', 'tunnel-server'],

@@ -30,6 +30,7 @@ function cut(node: Forwarder, kind: 'Refused' | 'Close', isGone: (end: End) => b
 }
 
 export const gateway: RoleDefinition = role('gateway', {
+  immutable: true,
   about: 'A route of tunnels in a scenario: it forwards bytes between clients and the first tunnel-server.',
   protocol: tunnelProtocol,
   knows: ['tunnel-server'],

@@ -192,6 +192,7 @@ function stepOf(node: EndNode<ServerState>, work: (step: ServerStep) => void): v
 const atStart: ServerState = { ...endAtStart, guests: {}, accepter: null };
 
 export const tunnelServer: RoleDefinition = role('tunnel-server', {
+  immutable: true,
   about: 'The end of tunnels that admits clients, and follows their sessions from route to route.',
   protocol: tunnelProtocol,
   knows: ['tunnel-client'],

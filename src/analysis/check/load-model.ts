@@ -10,6 +10,7 @@ import type { Model } from '../../checker/model.ts';
 import { defaultsOf } from '../../checker/model-file.ts';
 import type { ModelDefinition, Parameter, ParameterValues } from '../../checker/model-file.ts';
 import { printable, shellWord } from '../../kernel/plain-words.ts';
+import { labelUserLogs } from '../../platform/user-logs.ts';
 import { findMovedModules } from '../../scenario/moved-modules.ts';
 import { nearestWord } from '../../scenario/nearest-word.ts';
 
@@ -26,6 +27,7 @@ export type ModelLoaded =
 
 /** Loads the model of `file`, with `NAME=VALUE` for each parameter that is set. */
 export async function loadModel(file: string, sets: readonly string[]): Promise<ModelLoaded> {
+  labelUserLogs();
   const definition = await importDefinition(file);
   if (typeof definition === 'string') return { kind: 'refused', name: '-', messages: [printable(`${file} ${definition}`)] };
   const values = defaultsOf(definition.parameters);

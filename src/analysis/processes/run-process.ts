@@ -9,6 +9,7 @@
 import { startBackendOnNode } from '../../platform/backend.ts';
 import { assert, present } from '../../kernel/assert.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
+import { logToParent } from '../../platform/user-logs.ts';
 import { RunMaker } from './make-run.ts';
 import type { FromProcess, ProcessSetup, RunOrder, ToProcess } from './process-messages.ts';
 import { PreparedSource } from './prepared-source.ts';
@@ -23,6 +24,7 @@ let ready: Promise<Ready> | undefined;
 
 async function prepareProcess(setup: ProcessSetup): Promise<Ready> {
   installNodeTripwires();
+  logToParent('worker');
   const sources = await Promise.all(setup.scenarios.map((source) => PreparedSource.load(source, setup.dataFolder ?? undefined)));
   await startBackendOnNode();
   return { setup, sources };

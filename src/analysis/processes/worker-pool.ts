@@ -13,6 +13,7 @@ import { guardProcess } from '../../platform/guard.ts';
 import { forkOwn, ownModule } from '../../platform/own-processes.ts';
 import type { FromProcess, ProcessSetup, RunFigures, RunOrder, ToProcess } from './process-messages.ts';
 import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
+import { forwardLogs } from '../../platform/user-logs.ts';
 
 /** A completed run. */
 export interface MadeRun {
@@ -156,10 +157,11 @@ class PoolWorker {
     const { memoryMebibytes } = this.#options;
     const child = forkOwn(entry, [], {
       execArgv: [`--max-old-space-size=${memoryMebibytes}`, `--max-semi-space-size=${youngMebibytes}`],
-      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     });
     child.on('exit', guardProcess(child.pid));
     this.#words = '';
+    forwardLogs(child);
     child.stderr!.setEncoding('utf8').on('data', (text: string) => (this.#words = (this.#words + text).slice(-wordsMax)));
     // Without a listener, an error between two runs would end this process.
     child.on('error', () => {});

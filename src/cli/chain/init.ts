@@ -74,7 +74,8 @@ async function load({ flags, terminal, engine }: Call, given: string | undefined
     ...(count === undefined ? [] : [`nodes.validator=${count}`]), ...(flags.account ?? []).map(balanceOverride), ...flags.set ?? [],
   ];
   const text = given === undefined ? { text: usualScenario(4) } : {};
-  const loaded = await loadScenario({ file, ...text, overrides, systems: (await engine()).systems });
+  const orExpects = 'a transfer was finalized';
+  const loaded = await loadScenario({ file, ...text, overrides, orExpects, systems: (await engine()).systems });
   if (loaded.kind === 'refused') {
     for (const problem of loaded.problems) terminal.words(problemText(problem));
     throw new CommandRefused(`${file} is invalid, and nothing was written`);

@@ -1,6 +1,7 @@
 /** Guards of a chart as functions of a step's progress; what they refer to is looked up once. */
 import type { AnyStateMachine } from 'xstate';
 import type { GuardMarks } from '../../actors/chart/watched.ts';
+import { checkedAnswer } from '../../kernel/user-calls.ts';
 import { NotCompiled } from './not-compiled.ts';
 import { snapshotOf } from './progress.ts';
 import type { Given, Progress } from './progress.ts';
@@ -43,9 +44,9 @@ const composedOf = (composed: Guard['composed']): Guard => ({ condition: undefin
 export const noGuard: Guard = composedOf(undefined);
 
 export function holds({ condition, composed, marks }: Guard, progress: Progress): boolean {
-  if (condition === undefined) return composed === undefined || Boolean(composed(progress));
+  if (condition === undefined) return composed === undefined || Boolean(checkedAnswer('a guard', composed(progress)));
   const given = condition(progress.given, undefined);
-  const answer = given !== false && (given === true || Boolean(given));
+  const answer = given !== false && (given === true || Boolean(checkedAnswer('a guard', given)));
   if (marks !== undefined) marks.answers[marks.index]! |= answer ? 1 : 2;
   return answer;
 }

@@ -6,11 +6,12 @@
  * to the reference stepper, which says so when the chart comes to it.
  */
 import type { AnyStateMachine } from 'xstate';
-import { actType } from '../../actors/define.ts';
+import { actType, checkEffects } from '../../actors/define.ts';
 import type { ActFunction } from '../../actors/define.ts';
 import { Merger } from '../../kernel/merging.ts';
 import { interned } from '../../kernel/name-table.ts';
 import { fromMs } from '../../kernel/time.ts';
+import { checkedAnswer, valueWords, warnOnce } from '../../kernel/user-calls.ts';
 import { NotCompiled } from './not-compiled.ts';
 import type { ResolvedAction, StepOutput } from './output.ts';
 import { changeContext, raisedIn, snapshotOf } from './progress.ts';
@@ -96,7 +97,11 @@ function timerAction({ type, sendId, id, event, delay }: TimerAction, machine: A
   return (progress) => {
     const delayMs = typeof named === 'number' ? named : named(progress.given, undefined);
     // A non-numeric delay means no delay: the event is raised at once, as in xstate.
-    if (typeof delayMs !== 'number') return void raisedIn(progress).push(event as RaisedEvent);
+    if (typeof delayMs !== 'number') {
+      const what = `the delay "${String(delay)}"`;
+      warnOnce(`${what} returned ${valueWords(checkedAnswer(what, delayMs))}, so it fires at once: return milliseconds`);
+      return void raisedIn(progress).push(event as RaisedEvent);
+    }
     output.give({ type: 'arm', id: timer, delayUs: fromMs(delayMs), event: eventType });
   };
 }
@@ -106,10 +111,12 @@ function acting({ decide }: ActFunction, output: StepOutput): Operation {
   return (progress) => {
     const { given } = progress;
     const effects = decide(given);
+    if (effects === undefined || effects === null) checkEffects(effects);
     const { wholeContext, commands } = effects;
     const changes = wholeContext === undefined ? effects.context : undefined;
     if (changes !== undefined) changeContext(progress, merger.merge(given.context, changes));
     else if (wholeContext !== undefined) changeContext(progress, wholeContext);
+    else if (commands === undefined) checkEffects(effects);
     if (commands !== undefined) output.issue(commands);
   };
 }

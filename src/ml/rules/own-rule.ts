@@ -2,8 +2,10 @@
 import { seedKey } from '../../kernel/draws.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
 import type { ModuleExports } from '../../kernel/modules.ts';
+import { copyOf } from '../../kernel/plain-values.ts';
 import { printable, truncated } from '../../kernel/plain-words.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
+import { asyncMistake, isPromise } from '../../kernel/user-calls.ts';
 import { coordinateMax, isMergeable } from '../merging/merge.ts';
 import { between, streamOf } from '../streams.ts';
 
@@ -39,10 +41,11 @@ export function runOwnRule(file: string, exports: ModuleExports, updates: readon
   const where = `the rule of ${file}, given ${updates.length} updates in round ${round},`;
   let result: unknown;
   try {
-    result = rule(updates.map((update) => update.slice()), { ...context, ...copies });
+    result = rule(updates.map((update) => update.slice()), { ...context, ...copies, senders: copyOf(context.senders) });
   } catch (error) {
     throw new TaskRefused(`${where} threw ${truncated(printable(String(error)), 200)}`);
   }
+  if (isPromise(result)) throw new TaskRefused(asyncMistake(`the rule of ${file}`).message);
   return checkedUpdate(result, weights.length, where);
 }
 
@@ -68,6 +71,7 @@ export function leastOfOwnRule({ file, byzantine }: Settings, { leastUpdates = 1
   } catch (error) {
     least = error;
   }
+  if (isPromise(least)) throw new TaskRefused(asyncMistake(`leastUpdates of ${file}`).message);
   if (typeof least === 'number' && Number.isSafeInteger(least) && least >= 1) return least;
   const found = truncated(printable(String(least)), 200);
   throw new TaskRefused(`leastUpdates(${byzantine}) of ${file} gave ${found}: expected a whole number from 1`);

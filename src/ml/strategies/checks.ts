@@ -1,6 +1,7 @@
 /** Checks a strategy's definition and all that its functions return. Each mistake becomes one `TaskRefused` that names its place. */
 import { printable } from '../../kernel/plain-words.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
+import { asyncMistake, isPromise } from '../../kernel/user-calls.ts';
 import { optimizerNames } from '../training/optimizer.ts';
 import type { StrategyDefinition, StrategyTensor } from './definition.ts';
 
@@ -11,8 +12,6 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const isList = (value: unknown): value is ArrayLike<unknown> =>
   Array.isArray(value) || value instanceof Float32Array || value instanceof Float64Array;
-const isPromise = (value: unknown): value is { catch(handle: () => void): unknown } =>
-  Object.prototype.toString.call(value) === '[object Promise]';
 const isMap = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !isList(value) && !isPromise(value);
 const isFromZero = (value: unknown): value is number => Number.isFinite(value) && (value as number) >= 0;
@@ -67,11 +66,14 @@ export function definitionIn(name: string, exports: Fields): StrategyDefinition 
 
 /** Calls a function of a strategy, and turns an exception into `TaskRefused` with `place` as the message prefix. */
 export function guarded<Result>(place: string, call: () => Result): Result {
+  let result: Result;
   try {
-    return call();
+    result = call();
   } catch (error) {
     throw new TaskRefused(`${place} threw ${error instanceof Error ? printable(`${error.name}: ${error.message}`) : described(error)}`);
   }
+  if (isPromise(result)) throw new TaskRefused(asyncMistake(place).message);
+  return result;
 }
 
 /** What one function of a strategy returned, checked field by field as it is read. */
@@ -84,8 +86,6 @@ export class Answer {
     this.#place = place;
     this.#tensors = tensors;
     const answer = guarded(place, call);
-    // A promise is refused below; its rejection must not end the process before that is reported.
-    if (isPromise(answer)) answer.catch(() => undefined);
     this.#fields = this.#map(answer, keys, '');
   }
 

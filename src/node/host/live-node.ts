@@ -16,7 +16,7 @@ import type { OperationOutcome } from '../../host/operations.ts';
 import type { HostPorts, SignerPort } from '../../host/ports.ts';
 import type { TaskRunner } from '../../host/task-runner.ts';
 import { placeOfThrown, wordsOfThrown } from '../../host/thrown-words.ts';
-import { installTripwires } from '../../host/tripwires.ts';
+import { installTripwires, withRunClock } from '../../host/tripwires.ts';
 import { InvariantViolation, assert } from '../../kernel/assert.ts';
 import type { BlobStore, Sha256 } from '../../kernel/blobs.ts';
 import { toHex } from '../../kernel/bytes.ts';
@@ -237,14 +237,15 @@ export class LiveNode {
   /** Takes one step, and carries out its commands. */
   #step(pending: Pending): void | Promise<void> {
     const at = this.#options.now();
+    const clock = { nowUs: () => at };
     if (pending.kind === 'start') {
       this.#origin = { at, cause: null, frame: undefined };
-      this.#hosted.start({ ...this.#stamp(at), mono: 0 });
+      withRunClock(clock, () => this.#hosted.start({ ...this.#stamp(at), mono: 0 }));
     } else {
       const event = pending.kind === 'timer' ? this.#timers.fire(this.#hosted, pending) : pending.event;
       if (event === undefined) return;
       this.#origin = { at, cause: pending.cause, frame: pending.kind === 'message' ? pending.frame : undefined };
-      this.#hosted.handle({ ...this.#stamp(at), event });
+      withRunClock(clock, () => this.#hosted.handle({ ...this.#stamp(at), event }));
     }
     this.#journal.stepped(() => this.#hosted.persisted!);
     this.#shown.stepped(this.#hosted);

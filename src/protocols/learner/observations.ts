@@ -19,6 +19,7 @@ export const learnerMeasures: readonly Measure[] = [
   {
     name: 'accuracy', about: 'Share of right answers on the test set.', unit: 'share', bounds: { min: 0, max: 1 },
     kind: 'round-evaluated', field: 'accuracy', roundField: 'round',
+    measuredBy: { task: 'learning/evaluate', failed: 'task-failed' },
   },
   {
     name: 'loss', about: 'Mean loss on the test set.', unit: 'nats', bounds: { min: 0 },

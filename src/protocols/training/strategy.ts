@@ -164,7 +164,8 @@ function personalOf(name: string, definition: StrategyDefinition, layers: readon
     const known = [...new Set(names.map((tensor) => tensor.replace(/\.[^.]*$/u, '')))];
     throw new SectionRefused(`the model has no layer or tensor "${unknown}": ${choices(unknown, known)}`, ['personal']);
   }
-  const chosen = inFileOf(name, () => guarded(`strategy ${name}: personal`, () => tensors.map((tensor) => definition.personal?.(tensor))));
+  const chosen = inFileOf(name, () =>
+    tensors.map((tensor) => guarded(`strategy ${name}: personal`, () => definition.personal?.(tensor))));
   const personal = names.filter((tensor, place) => chosen[place] || layers.some((layer) => isIn(tensor, layer)));
   if (definition.personal === undefined || personal.length > 0) return personal;
   const remedy = 'add such a layer (for fedbn, a normalisation), or name layers under training.personal';

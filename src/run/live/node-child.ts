@@ -3,6 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import type { NodeId } from '../../kernel/ids.ts';
 import { guardProcess } from '../../platform/guard.ts';
 import { forkOwn, ownModule } from '../../platform/own-processes.ts';
+import { forwardLogs } from '../../platform/user-logs.ts';
 import { lastLinesMax, withLastLines } from '../../service/last-lines.ts';
 import { nodeEnvironment } from '../../service/node-environment.ts';
 import type { FromNodeProcess, ToNodeProcess } from './process-messages.ts';
@@ -49,6 +50,7 @@ export class NodeChild {
         this.#output = (this.#output + text).slice(-bytesMax);
       });
     }
+    forwardLogs(this.#process);
     // Only at `close` have all its output and reports arrived; at `exit` some may be in transit.
     this.#process.on('close', (code, signal) => this.#over(`its process ended with ${signal ?? `code ${code}`}`, events));
     // Errors from sending to an exiting process are ignored, as `close` says more. A process that never started has no exit to report.

@@ -14,6 +14,7 @@ import { readNetwork } from '../../service/network-file.ts';
 import type { FromNodeProcess, ToNodeProcess } from './process-messages.ts';
 import { spareMemory } from '../../service/spare-memory.ts';
 import { ProgramRunner } from '../../compute/program-runner.ts';
+import { logToParent } from '../../platform/user-logs.ts';
 import { programOfNodes } from '../../scenario/programs.ts';
 import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
 import { isJudged, VitalsWatcher } from './vitals.ts';
@@ -28,6 +29,7 @@ function say(message: FromNodeProcess): void {
 
 async function host({ networkFile, folder, pack, isSoaked }: Extract<ToNodeProcess, { kind: 'host' }>): Promise<void> {
   installNodeTripwires();
+  logToParent('node');
   const { network, scenarioFile } = await readNetwork(networkFile, systems);
   spareMemory();
   const program = new ProgramRunner(programOfNodes(network.scenario, network.registry, scenarioFile));

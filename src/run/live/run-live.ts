@@ -58,6 +58,7 @@ import type { LiveNetwork } from '../../service/live-network.ts';
 import { writeNetwork } from '../../service/network-file.ts';
 import { nodeIdsOf, rosterText } from '../../service/roster.ts';
 import { ProgramRunner } from '../../compute/program-runner.ts';
+import { concludedWords } from '../../judge/verdict.ts';
 import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
 import { programOf } from '../../scenario/programs.ts';
 
@@ -233,7 +234,7 @@ class LiveRun {
     told.tell(mergedJournals(place), this.#events);
     const { now, counters } = told;
     // A crash is attributed to the crashed node's last step; other nodes may have gone on for a moment.
-    const event = (end.kind === 'crashed' ? told.lastInputOf(end.node) : undefined) ?? judged.lastSequence;
+    const event = (end.kind === 'crashed' ? told.lastInputOf(end.node) : undefined) ?? judged.lastEvent;
     const finding = findingOf(end, injector.unfinished(), { at: now, event });
     const complete = end.kind === 'concluded' || end.kind === 'time';
     bringModel(judged, place, cast.keys(), shared);
@@ -253,7 +254,7 @@ class LiveRun {
 
 /** Why a run ended, as the end of a sentence. */
 const endWords: Readonly<Record<LiveEnd['kind'], string>> = {
-  concluded: 'every node that it waits for had finished',
+  concluded: concludedWords,
   time: 'its time was over',
   interrupted: 'it was interrupted',
   crashed: 'a node crashed',

@@ -46,9 +46,9 @@ test('a kind of observation is a phrase, unless a property has its name', async 
   await expect(run([], { expect: [{ sometimes: 'answered' }, { eventually: 'answered' }] })).rejects.toThrow('is expected twice');
 });
 
-test('a scenario without a `sometimes` is shown one of its own, unless it expects that otherwise', async () => {
+test('a scenario without a `sometimes` is shown one of its own, unless it has an `eventually`', async () => {
   await expect(run([], { expect: [] })).rejects.toThrow('such as "- sometimes: answered"');
-  await expect(run([], { expect: [{ eventually: 'answered' }] })).rejects.toThrow('needs at least one "sometimes": ');
+  await expect(run([], { expect: [{ eventually: 'answered' }] })).resolves.toHaveProperty('verdict', 'pass');
 });
 
 test('a fault begins at `observe`, or at its former name `record`', async () => {

@@ -1,0 +1,39 @@
+/** What a hosted node is made from, and the forms in which it holds messages. */
+import type { Wrapping } from '../actors/adversaries/define.ts';
+import type { RoleDefinition } from '../actors/define.ts';
+import type { ValueMap } from '../kernel/codec.ts';
+import type { InputEvent, Message } from '../kernel/contract.ts';
+import type { DrawsVersion } from '../kernel/draws.ts';
+import type { NodeId } from '../kernel/ids.ts';
+import type { DeclaredKey, Word } from './frames.ts';
+
+export interface NodeSpecification {
+  readonly id: NodeId;
+  readonly role: RoleDefinition;
+  readonly config: ValueMap;
+  /** Makes an adversary of the node. */
+  readonly wrapping?: Wrapping;
+  /** Whether the role is a user's, whose commands are checked and whose data are copied (own-commands.ts). */
+  readonly isOwn?: boolean;
+  /** How the draws about its frames follow from their identities; 1 by default. */
+  readonly draws?: DrawsVersion | undefined;
+}
+
+/** What all frames of one message have in common. A step that sends it to many receivers works this out once. */
+export interface Content {
+  readonly message: Message;
+  readonly word: Word;
+  readonly key: DeclaredKey;
+  readonly bytes: Uint8Array;
+  readonly blobBytes: number;
+  readonly urgent: boolean;
+  /** Whether its schema accepts it and its blobs are there; false where receivers are not of this process, and check it themselves. */
+  readonly isSound: boolean;
+}
+
+/** A sealed frame at its turn: the event of its message with that message's bytes, or `openFailed` with the reason. */
+export interface Opened {
+  readonly event: InputEvent;
+  readonly bytes?: Uint8Array;
+  readonly refusal?: string;
+}

@@ -1,0 +1,115 @@
+/** The commands of a user's role: copies of their data, and messages about what is wrong in them. */
+import * as Schema from 'effect/Schema';
+import * as SchemaAST from 'effect/SchemaAST';
+import type { RoleDefinition } from '../actors/define.ts';
+import type { Message } from '../kernel/contract.ts';
+import type { NodeId } from '../kernel/ids.ts';
+import { copyOf, unencodableIn } from '../kernel/plain-values.ts';
+import { isObject, UserMistake, valueWords, warnOnce } from '../kernel/user-calls.ts';
+import type { StepCommand } from './stepper/stepper.ts';
+
+/** The same commands with data that the role cannot change any more. Warns of fields that no schema declares. */
+export function ownCommands(role: RoleDefinition, commands: readonly StepCommand[]): readonly StepCommand[] {
+  // A message to many receivers stays one object, so that it is encoded once.
+  let sent: { readonly original: Message; readonly copy: Message } | undefined;
+  return commands.map((command) => {
+    if (command.type === 'arm' || command.type === 'cancel' || command.type === 'vault') return command;
+    if (command.type === 'record') warnOfUndeclared(role, 'observation', command.kind, command.data);
+    if (command.type !== 'send') return copyOf(command);
+    if (sent?.original !== command.message) {
+      warnOfUndeclared(role, 'message', command.message.kind, command.message);
+      sent = { original: command.message, copy: copyOf(command.message) };
+    }
+    return { ...command, message: sent.copy };
+  });
+}
+
+type Schemas = Readonly<Record<'message' | 'observation', ReadonlyMap<string, SchemaAST.AST>>>;
+
+const schemasByRole = new WeakMap<RoleDefinition, Schemas>();
+
+function schemasOf(role: RoleDefinition): Schemas {
+  let schemas = schemasByRole.get(role);
+  if (schemas !== undefined) return schemas;
+  const messages = role.protocols.flatMap((protocol) => protocol.messages);
+  const observations = role.protocols.flatMap(({ recordFields = {} }) => Object.entries(recordFields));
+  schemas = {
+    message: new Map(messages.map(({ kind, schema }) => [kind, SchemaAST.toType(schema.ast)])),
+    observation: new Map(observations.map(([kind, fields]) => [kind, SchemaAST.toType(Schema.Struct(fields).ast)])),
+  };
+  schemasByRole.set(role, schemas);
+  return schemas;
+}
+
+function warnOfUndeclared(role: RoleDefinition, what: keyof Schemas, kind: string, data: unknown): void {
+  const schema = schemasOf(role)[what].get(kind);
+  const path = schema === undefined ? undefined : undeclaredIn(schema, data);
+  if (path === undefined) return;
+  const subject = `the ${what} ${kind} of the role ${role.name}`;
+  const field = path.join('.');
+  warnOnce(`${subject} has the undeclared field "${field}": add it to the schema, or leave it out`, subject + path.at(-1));
+}
+
+/** The path to the first field of a value that its schema does not declare. */
+function undeclaredIn(schema: SchemaAST.AST, value: unknown): string[] | undefined {
+  if (!isObject(value) || value instanceof Uint8Array) return undefined;
+  if (schema._tag === 'Suspend') return undeclaredIn(schema.thunk(), value);
+  if (schema._tag === 'Union') {
+    const paths = schema.types.filter((member) => fits(member, value)).map((member) => undeclaredIn(member, value));
+    return paths.includes(undefined) ? undefined : paths[0];
+  }
+  if (schema._tag !== 'Objects' && schema._tag !== 'Arrays') return undefined;
+  for (const key in value) {
+    const part = schema._tag === 'Objects' ? fieldOf(schema, key) : elementOf(schema, Number(key), Number(value['length']));
+    const below = part === undefined ? [] : undeclaredIn(part, value[key]);
+    if (below !== undefined) return [key, ...below];
+  }
+  return undefined;
+}
+
+function fieldOf({ propertySignatures, indexSignatures }: SchemaAST.Objects, key: string): SchemaAST.AST | undefined {
+  for (const { name, type } of propertySignatures) if (String(name) === key) return type;
+  return indexSignatures.find(({ parameter }) => fits(parameter, key) || fits(parameter, Number(key)))?.type;
+}
+
+function elementOf({ elements, rest }: SchemaAST.Arrays, index: number, length: number): SchemaAST.AST | undefined {
+  return elements[index] ?? rest[Math.max(0, rest.length - (length - index))];
+}
+
+const validators = new WeakMap<SchemaAST.AST, (value: unknown) => boolean>();
+
+function fits(schema: SchemaAST.AST, value: unknown): boolean {
+  let accepts = validators.get(schema);
+  if (accepts === undefined) validators.set(schema, (accepts = Schema.is(Schema.make<Schema.Codec<unknown>>(schema))));
+  return accepts(value);
+}
+
+/** What is wrong in commands that could not be carried out; undefined if the cause lies elsewhere. */
+export function mistakeInCommands(node: NodeId, commands: readonly StepCommand[]): UserMistake | undefined {
+  const mistake = commands.map(mistakeIn).find((words) => words !== undefined);
+  return mistake === undefined ? undefined : new UserMistake(`${mistake} (node ${node})`, { node });
+}
+
+function mistakeIn(command: StepCommand | undefined): string | undefined {
+  switch (command?.type) {
+    case 'send':
+      return unencodableIn(command.message, command.message?.kind ?? 'message');
+    case 'record':
+      return unencodableIn(command.data, command.kind);
+    case 'save':
+      return unencodableIn(command.value, command.key);
+    case 'compute':
+      return unencodableIn(command.input, command.task);
+    case 'reject':
+    case 'answer':
+    case 'decline':
+      return unencodableIn(command, command.type);
+    case 'arm':
+    case 'cancel':
+    case 'vault':
+    case 'act':
+      return undefined;
+    default:
+      return `\`commands\` holds ${valueWords(command)}, which is no command: list only results of send, observe, save and the like`;
+  }
+}

@@ -1,0 +1,85 @@
+/** Routes what users' code prints. Its lines carry node and time, and never mix with results on standard output. */
+import type { ChildProcess } from 'node:child_process';
+import { Console } from 'node:console';
+import { Writable } from 'node:stream';
+import { outsideOfStep, stepUnderWay } from '../host/tripwires.ts';
+import { grouped, printableLines } from '../kernel/plain-words.ts';
+import { toSecondsText } from '../kernel/time.ts';
+import { writeWarningsTo } from '../kernel/user-calls.ts';
+
+const methods = [
+  'log', 'info', 'debug', 'warn', 'error', 'trace', 'dir', 'table', 'assert', 'count', 'countReset', 'group', 'groupEnd',
+] as const;
+
+/** A process of a hunt or study shows this many lines of all its runs. */
+const workerLinesMax = 1_000;
+
+let output = (text: string): unknown => process.stderr.write(text);
+let namesSeeds = false;
+let linesLeft = Infinity;
+let isInstalled = false;
+
+function writeLines(text: string): void {
+  const { node, clock } = stepUnderWay();
+  outsideOfStep(() => {
+    const seed = namesSeeds && clock?.seed !== undefined ? [`seed ${clock.seed}`] : [];
+    const time = clock === undefined ? [] : [`${toSecondsText(clock.nowUs())} s`];
+    const label = [...seed, ...time, ...(node === undefined ? [] : [node])].join(' ');
+    for (const line of printableLines(text).replace(/\n$/u, '').split('\n')) {
+      if (linesLeft > 0) output(`[${label}] ${line}\n`);
+      if (linesLeft === 0) output(`After ${grouped(workerLinesMax)} log lines a worker shows no more: run one seed to see all.\n`);
+      linesLeft -= 1;
+    }
+  });
+}
+
+function isUserCode(): boolean {
+  const { node, clock } = stepUnderWay();
+  return node !== undefined || clock !== undefined;
+}
+
+/** From now on, what is printed during a step or a simulation is labelled and goes to standard error. */
+export function labelUserLogs(): void {
+  if (isInstalled) return;
+  isInstalled = true;
+  let labelled: Console | undefined;
+  for (const name of methods) {
+    const original = console[name];
+    console[name] = (...given: unknown[]): void => {
+      if (!isUserCode()) return Reflect.apply(original, console, given);
+      labelled ??= labellingConsole();
+      Reflect.apply(labelled[name], labelled, given);
+    };
+  }
+  const { stdout } = process;
+  const { write } = stdout;
+  stdout.write = (chunk: string | Uint8Array, ...rest: unknown[]): boolean => {
+    if (stepUnderWay().node === undefined) return Reflect.apply(write, stdout, [chunk, ...rest]);
+    writeLines(Buffer.from(chunk).toString());
+    return true;
+  };
+  writeWarningsTo((line) => outsideOfStep(() => output(`${line}\n`)));
+}
+
+function labellingConsole(): Console {
+  const stdout = new Writable({
+    write(chunk: Buffer, _, done): void {
+      writeLines(chunk.toString());
+      done();
+    },
+  });
+  return new Console({ stdout, colorMode: false });
+}
+
+/** Shows the logs of a child process that has called `logToParent`. */
+export function forwardLogs(child: ChildProcess): void {
+  child.stdout?.setEncoding('utf8').on('data', (text: string) => output(printableLines(text)));
+}
+
+/** A child process logs to standard output, because its standard error is kept for the report of its death. */
+export function logToParent(child: 'worker' | 'node'): void {
+  output = (text) => process.stdout.write(text);
+  process.stdout.on('error', () => undefined); // The reader may have gone.
+  namesSeeds = child === 'worker';
+  linesLeft = child === 'worker' ? workerLinesMax : Infinity;
+}

@@ -1,0 +1,21 @@
+/** The user's copy of fast-check. It is optional, so it is loaded when a helper first draws values. */
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import type * as FastCheck from 'fast-check';
+
+let loaded: typeof FastCheck | undefined;
+
+function load(): typeof FastCheck {
+  try {
+    // By its name, `require` would load the CommonJS build, which does not share the user's settings.
+    const require = createRequire(import.meta.url);
+    const manifest = require.resolve('fast-check/package.json');
+    return require(join(dirname(manifest), require(manifest).module));
+  } catch (cause) {
+    throw new Error('this helper of orrery/testing needs fast-check: run `npm install --save-dev fast-check`', { cause });
+  }
+}
+
+export const fc: typeof FastCheck = new Proxy(Object.create(null), {
+  get: (_, name) => Reflect.get((loaded ??= load()), name),
+});
