@@ -16,6 +16,7 @@ export interface RestoreFlags extends Pick<BackupFlags, 'node' | 'json'> {
 }
 
 const placesWords = 'folders of deployments, or configuration files of nodes (default: the variables ORRERY_NODE_…)';
+const passphraseWords = 'ORRERY_BACKUP_KEY_FILE or ORRERY_BACKUP_PASSPHRASE';
 const nodeOption = (): Option =>
   new Option('--node <id>', 'only this node; may be repeated').argParser((id, ids: readonly string[] = []) => [...ids, id]);
 
@@ -24,7 +25,7 @@ export function addRecovery(program: Command, surroundings: Surroundings, end: (
     .command('backup')
     .description('copy the keys, records and vaults of live nodes while they run')
     .argument('[places...]', placesWords)
-    .option('--out <folder>', 'the new folder of the backup')
+    .option('--out <folder>', `the new folder of the backup; ${passphraseWords} encrypts it`)
     .addOption(nodeOption())
     .addOption(new Option('--verify <folder>', 'check every digest of a backup instead, and show its age').conflicts(['out', 'node']))
     .option('--json', 'print each line as JSON')
@@ -39,7 +40,7 @@ export function addRecovery(program: Command, surroundings: Surroundings, end: (
   program
     .command('restore')
     .description('fill the empty folders of stopped nodes from a backup')
-    .argument('<backup>', 'the folder of the backup')
+    .argument('<backup>', `the folder of the backup; an encrypted one needs ${passphraseWords}`)
     .argument('[places...]', placesWords)
     .addOption(nodeOption())
     .addOption(new Option('--rewind', 'restore a whole committee or chain, and give up what it decided after the backup').conflicts('node'))

@@ -29,4 +29,6 @@ export interface StoredCheckpoint {
   readonly pieces: readonly Uint8Array[];
   /** The model of that round, as a file that other tools read. */
   readonly modelFile: Uint8Array;
+  /** With early stopping, the model of the best round so far. */
+  readonly bestModelFile?: Uint8Array;
 }

@@ -1,9 +1,11 @@
 /** `orrery privacy access`: all that a worker holds about one person, as the answer to a request of access. */
-import { writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { counted } from '../../kernel/plain-words.ts';
 import { decodeDataset, featuresPerSample } from '../../ml/data/dataset.ts';
 import type { Dataset, Scale } from '../../ml/data/dataset.ts';
+import { keepFileOutOfGit } from '../../platform/git-ignore.ts';
 import { orRefuse } from '../../platform/refused.ts';
+import { createFile } from '../../platform/whole-file.ts';
 import type { RowForm } from '../../protocols/personal-data/rows.ts';
 import { accountsOf, personalHandles, unsealRows } from '../../protocols/personal-data/store.ts';
 import { CommandRefused } from '../command-refused.ts';
@@ -50,6 +52,11 @@ function rowsOf(data: Dataset, form: RowForm | undefined): Record<string, Cell |
   });
 }
 
+function writePrivately(file: string, text: string): void {
+  if (!existsSync(file)) orRefuse('write', file, () => keepFileOutOfGit(file));
+  createFile(file, text, { mode: 0o600 });
+}
+
 export async function access(
   subject: string, name: string, folder: string, flags: AccessFlags, surroundings: Surroundings,
 ): Promise<number> {
@@ -84,7 +91,7 @@ export async function access(
   if (dataProducts.length === 0) throw new CommandRefused(`${folder} holds nothing about ${subject}: see \`orrery privacy spent\``);
   const [text, { out }] = [JSON.stringify({ subject, worker: node, at, dataProducts }, null, 2), flags];
   if (out === undefined) terminal.result(text);
-  else orRefuse('write', out, () => writeFileSync(out, `${text}\n`, { flag: 'wx', mode: 0o600 }));
+  else writePrivately(out, `${text}\n`);
   const rows = counted(dataProducts.reduce((sum, one) => sum + one.rows.length, 0), 'row');
   terminal.words(`${node} holds ${rows} of ${subject}.${out === undefined ? '' : ` ${out} is not encrypted: send it, and delete it.`}`);
   return exitCodes.pass;

@@ -8,6 +8,7 @@ import type { Surroundings } from '../surroundings.ts';
 import type { AccessFlags } from './access.ts';
 import type { ArtifactFlags, VerifyFlags } from './artifacts.ts';
 import type { ConsentFlags } from './consents.ts';
+import type { EncryptFlags } from './encrypt.ts';
 import type { EnrolFlags } from './enrol.ts';
 import type { ModelFlags } from './model.ts';
 import type { PlanFlags } from './plan.ts';
@@ -33,7 +34,8 @@ export function addPrivacy(program: Command, surroundings: Surroundings, end: En
     .description('plan and account for differential privacy, and manage personal data')
     .helpCommand(false)
     .addHelpText('after', planExamples);
-  for (const add of [addPlan, addSpent, addEnrolling, addInforming, addWithdrawing, addArtifacts]) add(privacy, surroundings, end);
+  const parts = [addPlan, addSpent, addEnrolling, addInforming, addWithdrawing, addEncrypt, addArtifacts];
+  for (const add of parts) add(privacy, surroundings, end);
 }
 
 function addPlan(privacy: Command, surroundings: Surroundings, end: End): void {
@@ -194,6 +196,21 @@ function addWithdrawing(privacy: Command, surroundings: Surroundings, end: End):
       ['in another place', 'orrery privacy reset /var/lib/orrery/worker-00'],
     ))
     .action(async (folder: string) => end(await (await import('./withdraw.ts')).reset(folder, surroundings)));
+}
+
+function addEncrypt(privacy: Command, surroundings: Surroundings, end: End): void {
+  privacy
+    .command('encrypt')
+    .description("encrypt a stopped node's vault with ORRERY_VAULT_KEY_FILE or ORRERY_VAULT_PASSPHRASE")
+    .argument('<folder>', 'the folder of the node or peer')
+    .option('--remove', 'decrypt it instead')
+    .addHelpText('after', examples(
+      ['encrypt; with ORRERY_NEW_VAULT_KEY_FILE, change the key', 'orrery privacy encrypt nodes/worker-00'],
+      ['decrypt', 'orrery privacy encrypt nodes/worker-00 --remove'],
+    ))
+    .action(async (folder: string, flags: EncryptFlags) => {
+      end((await import('./encrypt.ts')).encrypt(folder, flags, surroundings));
+    });
 }
 
 function addArtifacts(privacy: Command, surroundings: Surroundings, end: End): void {

@@ -1,7 +1,8 @@
 /** Reads and writes the files of artifacts and consent manifests: one JSON document, a list of them, or one on each line. */
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { printable, printableJson } from '../../kernel/plain-words.ts';
 import { orRefuse } from '../../platform/refused.ts';
+import { createFile } from '../../platform/whole-file.ts';
 import { Consent, consentSchemaId } from '../../protocols/personal-data/consent.ts';
 import { hasOwnHash, timestampOf } from '../../protocols/personal-data/documents.ts';
 import { decodeText } from '../../scenario/load.ts';
@@ -96,8 +97,5 @@ export const checkedConsent = (found: Found): Found<Consent> =>
 /** Into a new file, or else to standard output. */
 export function writeLines(lines: readonly string[], out: string | undefined, terminal: Terminal): void {
   if (out === undefined) return lines.forEach((line) => terminal.result(line));
-  if (orRefuse('write', out, () => statSync(out, { throwIfNoEntry: false })) !== undefined) {
-    throw new CommandRefused(`${out} exists already, and stays as it is: name a new file`);
-  }
-  orRefuse('write', out, () => writeFileSync(out, `${lines.join('\n')}\n`, { flag: 'wx' }));
+  createFile(out, `${lines.join('\n')}\n`);
 }

@@ -146,6 +146,16 @@ function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrol
   ];
 }
 
+/** The persons are enrolled by now, so a failure here is no failure of the command. */
+function compactOrWarn(worker: StoppedWorker, warn: (line: string) => void): void {
+  try {
+    worker.compact();
+  } catch (error) {
+    if (!(error instanceof CommandRefused)) throw error;
+    warn(`Replaced rows may remain in the file, encrypted: ${error.message}`);
+  }
+}
+
 export async function enrol(name: string, folder: string, flags: EnrolFlags, surroundings: Surroundings): Promise<number> {
   const { terminal } = surroundings;
   requireNodeFolder(folder, true);
@@ -165,9 +175,9 @@ export async function enrol(name: string, folder: string, flags: EnrolFlags, sur
   try {
     const remedy = 'restore records.sqlite, or move it away and enrol all persons again';
     const before = worker.rows() ?? refuse(`the enrolled rows in ${folder} are damaged or of a later Orrery: ${remedy}`);
-    // Keys go first: rows without them could never be read, and after a crash in between the command can be repeated.
-    const [blob, accounts] = worker.change((vault) => [enrolAll(vault, before, enrolment), accountsOf(vault, node, use.at)] as const);
-    await worker.keepRows(blob);
+    await worker.changeWithRows((vault) => enrolAll(vault, before, enrolment));
+    if (before.length > 0) compactOrWarn(worker, terminal.words);
+    const accounts = worker.change((vault) => accountsOf(vault, node, use.at));
     const rows = [...enrolment.rows.values()].reduce((sum, one) => sum + (one.length && decodeDataset(one, 'rows').labels.length), 0);
     terminal.result(`Enrolled ${counted(consents.size, 'person')} with ${counted(rows, 'new row')} at ${node}.`);
     for (const remark of remarksOn(accounts, enrolment)) terminal.words(remark);

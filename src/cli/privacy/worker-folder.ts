@@ -9,6 +9,7 @@ import type { VaultEntry } from '../../crypto/vault.ts';
 import { blobsForActs } from '../../host/vault-ports.ts';
 import { BlobStore } from '../../kernel/blobs.ts';
 import type { BlobRef } from '../../kernel/blobs.ts';
+import { toHex } from '../../kernel/bytes.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
@@ -16,12 +17,14 @@ import { printableJson } from '../../kernel/plain-words.ts';
 import { identityFileName } from '../../node/storage/identity.ts';
 import { readJournal } from '../../node/storage/journal-reader.ts';
 import { countLives, journalPath } from '../../node/storage/journals.ts';
-import { lockFolder } from '../../node/storage/open-node-folder.ts';
+import { lockFolder, refuseHalfRestored } from '../../node/storage/open-node-folder.ts';
 import { SqliteRecords } from '../../node/storage/records.ts';
 import { NodeFolderRefused } from '../../node/storage/refused.ts';
 import { SaveFailed } from '../../node/storage/save-failed.ts';
 import { loadSqlite } from '../../node/storage/sqlite-module.ts';
-import { peekVaultFile, readVaultFile, writeVaultFile } from '../../node/storage/vault-file.ts';
+import {
+  peekVaultFile, readVaultFile, settleVaultFile, stageVaultFile, writeVaultFile,
+} from '../../node/storage/vault-file.ts';
 import { primitivesNode } from '../../platform/primitives.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
@@ -44,7 +47,7 @@ export function requireNodeFolder(folder: string, mayBeEmpty: boolean = false): 
 }
 
 /** Errors of a node's files are the user's to mend. */
-function refusalOf(error: unknown): unknown {
+export function refusalOf(error: unknown): unknown {
   return error instanceof NodeFolderRefused ? new CommandRefused(error.message) : error;
 }
 
@@ -82,7 +85,10 @@ const refusals: Readonly<Record<string, string>> = {
 };
 
 /** Runs `work` as one act: all of its changes are on disk afterwards, or none. */
-function inVault<Result>(folder: string, entries: readonly VaultEntry[], work: (vault: ActContext) => Result): Result {
+function inVault<Result>(
+  folder: string, entries: readonly VaultEntry[], work: (vault: ActContext) => Result,
+  write: typeof writeVaultFile = writeVaultFile,
+): Result {
   let result: Result | undefined;
   const act = defineAct('privacy/owner', (_, vault) => {
     hasPersonalData(vault);
@@ -91,7 +97,7 @@ function inVault<Result>(folder: string, entries: readonly VaultEntry[], work: (
   });
   const vault = new Vault({ name: 'owner', acts: [act] }, {
     primitives: primitivesNode, blobs: blobsForActs(new BlobStore(sha256Node)), random: (bytes) => randomFillSync(new Uint8Array(bytes)),
-    write: (changed) => writeVaultFile(folder, changed.entries('disk')),
+    write: (changed) => write(folder, changed.entries('disk')),
   });
   vault.load(entries);
   const event = vault.run({ type: 'vault', ticket: null, calls: [act.call({})] });
@@ -122,6 +128,7 @@ export class StoppedWorker {
       throw new CommandRefused(`${vault} is a link, and a change would not reach the file behind it: put that file in its place`);
     }
     try {
+      refuseHalfRestored(folder);
       this.close = lockFolder(folder);
     } catch (error) {
       if ((error as Error).name !== 'NodeFolderInUse') throw refusalOf(error);
@@ -132,6 +139,19 @@ export class StoppedWorker {
   change<Result>(work: (vault: ActContext) => Result): Result {
     try {
       return inVault(this.#folder, readVaultFile(this.#folder), work);
+    } catch (error) {
+      throw refusalOf(error);
+    }
+  }
+
+  /** Changes the vault and replaces the rows by those that `work` gives. After a kill or a full disk, both or neither. */
+  async changeWithRows(work: (vault: ActContext) => Uint8Array): Promise<void> {
+    let rows: Uint8Array = new Uint8Array(0);
+    try {
+      this.#openRecords().close(); // A staged vault is judged by the records, so their file must be whole first.
+      const stage: typeof writeVaultFile = (folder, entries) => stageVaultFile(folder, entries, toHex(sha256Node(rows)));
+      inVault(this.#folder, readVaultFile(this.#folder), (vault) => (rows = work(vault)), stage);
+      await this.#saveRows(rows).finally(() => settleVaultFile(this.#folder));
     } catch (error) {
       throw refusalOf(error);
     }
@@ -169,10 +189,16 @@ export class StoppedWorker {
       store.restore(() => {});
       for (const key of keys) await store.save(key, null, () => new Uint8Array(0));
     });
+    this.compact();
   }
 
   /** Replaces the enrolled rows by those of `blobOfRows`, and leaves the former ones in no free page of the file. */
-  keepRows(bytes: Uint8Array): Promise<void> {
+  async keepRows(bytes: Uint8Array): Promise<void> {
+    await this.#saveRows(bytes);
+    this.compact();
+  }
+
+  #saveRows(bytes: Uint8Array): Promise<void> {
     return this.#save((store) => {
       const stored = Object.values(store.restore(() => {}).records) as StoredRecord[];
       const revision = 1 + stored.reduce((latest, record) => Math.max(latest, record?.revision ?? 0), 0);
@@ -191,6 +217,10 @@ export class StoppedWorker {
     } finally {
       store?.close();
     }
+  }
+
+  /** Leaves former records in no free page of the file. */
+  compact(): void {
     const database = new (loadSqlite().DatabaseSync)(this.#records);
     try {
       database.exec('VACUUM; PRAGMA wal_checkpoint(TRUNCATE)');

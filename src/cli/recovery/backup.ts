@@ -4,6 +4,7 @@ import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
 import { backedUp } from '../../kernel/recovery.ts';
 import { describeBackup, writeBackup } from '../../node/storage/backup.ts';
 import type { NodeToBackUp } from '../../node/storage/backup.ts';
+import { variablesOf } from '../../node/storage/encryption.ts';
 import { copyNode, hasRecords } from '../../node/storage/node-copy.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -52,6 +53,9 @@ function showBackup(folder: string, json: boolean, terminal: Terminal): number {
     terminal.result(json ? printableJson({ node, scenario, takenAt }) : `${node.padEnd(14)}  ${printable(scenario)}  ${takenAt}`);
   }
   terminal.words(`${folder} is intact: ${counted(nodes.length, 'node')}, ${Math.round(ageMs / 1_000)} s old. It holds their secret keys.`);
+  terminal.words(nodes.every(({ isEncrypted }) => isEncrypted)
+    ? 'It is encrypted, and cannot be restored without its passphrase.'
+    : `It is not encrypted: ${variablesOf('BACKUP').join(' or ')} encrypts a new one.`);
   if (!isPrivate) terminal.words(`Other users have access to it: run chmod 700 ${folder}`);
   return exitCodes.pass;
 }

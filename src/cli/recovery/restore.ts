@@ -6,8 +6,9 @@ import { printable, printableJson } from '../../kernel/plain-words.ts';
 import { restoredFrom } from '../../kernel/recovery.ts';
 import { describeBackup, manifestName, readBackedUp } from '../../node/storage/backup.ts';
 import type { BackedUpNode } from '../../node/storage/backup.ts';
+import { passphraseFor, variablesOf } from '../../node/storage/encryption.ts';
 import { identityFileName, openIdentity } from '../../node/storage/identity.ts';
-import { fillFolder, hasRecords, lockEmptyFolder } from '../../node/storage/node-copy.ts';
+import { beginRestore, endRestore, fillFolder, hasRecords, lockEmptyFolder } from '../../node/storage/node-copy.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { RestoreFlags } from '../recovery-commands.ts';
@@ -78,6 +79,7 @@ export async function restore(folder: string, places: readonly string[], flags: 
   const [nowMs, rewinds] = [Date.now(), flags.rewind === true];
   check(chosen, rewinds, nowMs);
   const warnings = rewinds ? checkRewind(configured, chosen) : [];
+  const passphrase = await refusingFiles(() => passphraseFor('VAULT'));
   const unlocks: (() => void)[] = [];
   try {
     await refusingFiles(async () => {
@@ -85,12 +87,16 @@ export async function restore(folder: string, places: readonly string[], flags: 
         unlocks.push(lockEmptyFolder(data));
         if (existsSync(join(data, identityFileName))) openIdentity(data, { publicKey: fromHex(publicKey) }, true);
       }
-      for (const { node, data, rule, publicKey, backedUp } of chosen) {
+      for (const { data } of chosen) beginRestore(data);
+      for (const { data, rule, publicKey, backedUp } of chosen) {
         const copy = readBackedUp(folder, backedUp);
         const stored = restoredFrom(rule!, copy.stored, { atUs: nowMs * 1_000, rewinds });
         await fillFolder(data, { ...copy, stored }, livesAt(backedUp, nowMs));
         // The key comes last: with a key and nothing else, a node would take itself for a new one.
         openIdentity(data, { secret: copy.secret, publicKey: fromHex(publicKey) }, false);
+      }
+      for (const { data } of chosen) endRestore(data);
+      for (const { node, data, rule, backedUp } of chosen) {
         const [takenAt, { about }] = [new Date(backedUp.takenAtMs).toISOString(), rule!];
         const words = `${node} is restored in ${data} as of ${takenAt}. It ${about}.`;
         terminal.result(flags.json === true ? printableJson({ node, data, takenAt, rewinds, about }) : words);
@@ -98,6 +104,9 @@ export async function restore(folder: string, places: readonly string[], flags: 
     });
   } finally {
     for (const unlock of unlocks) unlock();
+  }
+  if (described.nodes.some(({ isEncrypted }) => isEncrypted) && passphrase === undefined) {
+    warnings.push(`Restored vaults are not encrypted until their nodes start with ${variablesOf('VAULT').join(' or ')}.`);
   }
   for (const warning of warnings) terminal.words(warning);
   return exitCodes.pass;

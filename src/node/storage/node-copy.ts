@@ -8,9 +8,11 @@ import { limits } from '../../kernel/limits.ts';
 import type { Stored } from '../../kernel/recovery.ts';
 import { gitIgnoreName } from '../../platform/git-ignore.ts';
 import { orRefuseAs } from '../../platform/system-words.ts';
+import { isDraft } from '../../platform/whole-file.ts';
 import { identityFileName, openIdentity } from './identity.ts';
 import { beginJournal, countLives } from './journals.ts';
 import { lockFileName } from './lock.ts';
+import { restoreMarkName } from './node-folder.ts';
 import { lockFolder } from './open-node-folder.ts';
 import { readRecordsFile } from './records-file.ts';
 import { restoreRecords, SqliteRecords } from './records.ts';
@@ -90,7 +92,7 @@ export async function replaceStorage(folder: string, { stored: { records, vault 
   const saves = Object.entries(records).map(([key, value]) => store.save(key, { revision: 1, value }, ({ blob }) => blobs.get(blob)!));
   store.close();
   if ((await Promise.allSettled(saves)).some(({ status }) => status === 'rejected') || failure !== undefined) {
-    throw new NodeFolderRefused(`the disk did not take all of the backup: make room, empty ${folder}, and restore it again`, folder);
+    throw new NodeFolderRefused(`the disk did not take all of the backup: make room, and restore ${folder} again`, folder);
   }
   orRefuseAs(NodeFolderRefused, 'write', path, () => {
     renameSync(draft, path);
@@ -103,11 +105,34 @@ const harmless: ReadonlySet<string> = new Set([
   identityFileName, 'prepared.cbor', 'node.lock', lockFileName, gitIgnoreName, 'lost+found',
 ]);
 
+/** The names of what a restore writes, but for the finished key. */
+const restoredPattern = /^(?:records\.sqlite(?:\.new)?(?:-\w+)?|vault(?:\.new)?|journal|identity\.pem\.unfinished)$/u;
+
+/** Marks a folder that `lockEmptyFolder` has locked, and removes what an interrupted restore left there. */
+export function beginRestore(folder: string): void {
+  orRefuseAs(NodeFolderRefused, 'write', folder, () => {
+    writeFileSync(join(folder, restoreMarkName), '', { mode: 0o600 });
+    const leftOver = readdirSync(folder).filter((name) => restoredPattern.test(name));
+    for (const name of leftOver) rmSync(join(folder, name), { recursive: true });
+    syncFolder(folder);
+  });
+}
+
+export function endRestore(folder: string): void {
+  orRefuseAs(NodeFolderRefused, 'write', folder, () => {
+    rmSync(join(folder, restoreMarkName));
+    syncFolder(folder);
+  });
+}
+
 /** Makes and locks a folder, and gives the function that unlocks it. Throws `NodeFolderRefused` unless it is free and empty. */
 export function lockEmptyFolder(folder: string): () => void {
   orRefuseAs(NodeFolderRefused, 'make', folder, () => mkdirSync(folder, { recursive: true, mode: 0o700 }));
   const unlock = lockFolder(folder);
-  const found = readdirSync(folder).find((name) => !harmless.has(name));
+  const names = readdirSync(folder);
+  const isLeftOver = (name: string): boolean => name === restoreMarkName || restoredPattern.test(name);
+  const stored = names.includes(restoreMarkName) ? names.filter((name) => !isLeftOver(name)) : names;
+  const found = stored.find((name) => !harmless.has(name) && !isDraft(name));
   if (found === undefined) return unlock;
   unlock();
   throw new NodeFolderRefused(`${folder} is not empty (it has ${found}), and may be newer than the backup: move it away first`, folder);

@@ -14,7 +14,11 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 export const nodeFileNames: readonly string[] = [
   'identity.pem*', 'records.sqlite*', 'vault', 'vault.new', 'journal', 'node.lock', 'run.lock', 'probe',
   'prepared.cbor*', 'model.safetensors*', 'settings.json*', 'control.json*',
+  'vault.with-*', 'best-model.safetensors*', 'earlier-models', 'restore.unfinished',
 ];
+
+/** An empty file that marks a folder while `orrery restore` fills it. */
+export const restoreMarkName = 'restore.unfinished';
 
 export interface NodeFolder {
   readonly path: string;

@@ -2,7 +2,7 @@
  * Opens the folder of a live node (see node-folder.ts). The order matters, because each part relies on the
  * one before: the lock, the count of lives, the key, the records.
  */
-import { mkdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import { assert } from '../../kernel/assert.ts';
@@ -12,7 +12,7 @@ import { openIdentity } from './identity.ts';
 import type { IdentityOptions } from './identity.ts';
 import { beginJournal, countLives } from './journals.ts';
 import { livingOwner, lockFileName, writeLock } from './lock.ts';
-import { nodeFileNames, withoutJournal } from './node-folder.ts';
+import { nodeFileNames, restoreMarkName, withoutJournal } from './node-folder.ts';
 import type { JournalWriter, NodeFolder } from './node-folder.ts';
 import { SqliteRecords } from './records.ts';
 import { NodeFolderInUse, NodeFolderRefused } from './refused.ts';
@@ -42,12 +42,19 @@ export function openNodeFolder(path: string, options: NodeFolderOptions = {}): N
   if (made !== undefined) orRefuseAs(NodeFolderRefused, 'sync', folder, () => syncFolder(dirname(made)));
   const unlock = lockFolder(folder);
   try {
+    refuseHalfRestored(folder);
     const opened = new OpenNodeFolder(folder, options, unlock);
     return options.keepsJournal === false ? withoutJournal(opened) : opened;
   } catch (error) {
     unlock();
     throw error;
   }
+}
+
+/** Nothing may be stored in a folder that a repeated restore would empty. Throws `NodeFolderRefused`. */
+export function refuseHalfRestored(folder: string): void {
+  if (!existsSync(join(folder, restoreMarkName))) return;
+  throw new NodeFolderRefused(`the restore of ${folder} was interrupted: repeat \`orrery restore\``, folder);
 }
 
 class OpenNodeFolder implements NodeFolder {
