@@ -50,6 +50,32 @@ entries:
     purpose: It is the result of the training.
     retention: Until the operator removes it.
     deletion: Remove the file. What it learned from one person cannot be removed.
+  - kind: file
+    names: [best-model.safetensors*, earlier-models/*]
+    roles: [aggregator, parameter-server, swarm-peer, gossip-learner]
+    holds: The model of the best round, and the models of earlier trainings
+    personal: derived
+    purpose: They are results of trainings.
+    retention: Until the operator removes them.
+    deletion: Remove the files.
+    inNotices: false
+  - kind: file
+    names: [vault.with-*, restore.unfinished]
+    holds: The next vault during an enrolment, and a mark during a restore
+    personal: no
+    purpose: An interrupted command can be repeated.
+    retention: Until the command is complete.
+    deletion: Repeat the command.
+    inNotices: false
+  - kind: record
+    names: [orrery/provenance, orrery/best-model]
+    roles: [aggregator, parameter-server, swarm-peer, gossip-learner, worker, async-worker]
+    holds: The settings, columns and scaling of the training, and an aggregator's best model
+    personal: derived
+    purpose: A model is described by what trained it.
+    retention: As long as the records.
+    deletion: Remove the node's folder.
+    inNotices: false
   - kind: log
     names: [standard error]
     holds: Log lines with the ids and network addresses of nodes and callers

@@ -334,7 +334,7 @@ boundaries:
         category: information disclosure
         threat: Another user, or the thief of a disk, reads keys and rows.
         control: Secrets have mode 0600, and a node refuses those that others can read. `deploy` keeps keys out of git and of images.
-        remaining: Keys, the vault and backups are not encrypted. Encrypt the disk.
+        remaining: Vaults and backups are encrypted only with a passphrase; node keys, records and journals never. Encrypt the disk.
         tests:
           test/node/storage/identity.test.ts: ['is refused where others can read it, with the command that mends it']
           test/node/storage/vault-file.test.ts: ['only its owner can read it, and a forgotten entry is in no file']

@@ -8,6 +8,7 @@
  * What a definition says of observation kinds holds for every role that emits them, a user's own included.
  */
 import type { AdversaryDefinition } from './adversaries/define.ts';
+import type { VaultEntry } from '../crypto/vault.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
@@ -22,6 +23,24 @@ export interface SystemDefinition extends SystemOutline {
   readonly adversaries?: readonly AdversaryDefinition[];
   /** Its own tab in the explorer. */
   readonly view?: ViewDefinition;
+  readonly gauges?: readonly GaugeDefinition[];
+}
+
+/** A metric of live nodes that only grows: the largest value of a field in some kinds of observation. */
+export interface GaugeDefinition {
+  readonly name: string;
+  readonly about: string;
+  readonly kinds: readonly string[];
+  readonly field: string;
+  /** Its value before any observation; undefined where the node has none. */
+  readonly initial?: (node: NodeAtRest) => number | undefined;
+}
+
+export interface NodeAtRest {
+  readonly role: string;
+  readonly config: ValueMap;
+  /** Reads the durable entries of its vault. */
+  readonly vault: () => readonly VaultEntry[];
 }
 
 /** The part of a system that applies to any run. Every command loads it, so it must import little. */

@@ -6,14 +6,19 @@ import { printable } from '../kernel/plain-words.ts';
 import { classesMax, DatasetRefused, encodeDataset, sampleSideMax } from '../ml/data/dataset.ts';
 import type { Dataset, DatasetSplit } from '../ml/data/dataset.ts';
 import { datasets, findDataset } from '../ml/data/datasets.ts';
+import { encodingOf, fitTo, parseEncoding } from '../ml/data/encoding.ts';
+import type { Encoding } from '../ml/data/encoding.ts';
 import { ownFormats, ownName } from '../ml/data/own-options.ts';
 import type { OwnFormat, OwnOptions } from '../ml/data/own-options.ts';
 import { alphaBounds } from '../ml/data/partitions.ts';
 import type { Partition } from '../ml/data/partitions.ts';
+import { recoded, scalesOf } from '../ml/data/recoding.ts';
 import { mergedSamplesMax } from '../ml/merging/merge.ts';
 import { SectionRefused } from './define.ts';
 import type { PrepareInput } from './define.ts';
 import { withDefault } from './quantities.ts';
+import { earlierMarks, isPersonal, provenanceMarks } from './training/provenance.ts';
+import type { SectionProvenance, StartWords } from './training/provenance.ts';
 
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const about = (text: string) => ({ description: text });
@@ -82,7 +87,7 @@ export const dataWords = {
     .annotateKey(about('Share of the samples that the similarity partition divides at random.')),
 } as const;
 
-type DataWords = Schema.Struct<typeof dataWords>['Type'] & { readonly seed: number; readonly model: unknown };
+type DataWords = Schema.Struct<typeof dataWords>['Type'] & StartWords & { readonly seed: number; readonly model: unknown };
 /** The options that decide how data are read. */
 export type ReadingWords = Pick<DataWords, 'dataset'> & Partial<Pick<DataWords, keyof typeof ownWords | 'partition'>>;
 
@@ -92,6 +97,7 @@ export interface DataOptions {
   /** Both parts of the dataset; null for the quadratic model. */
   readonly train: BlobRef | null;
   readonly test: BlobRef | null;
+  readonly modelProvenance?: SectionProvenance;
 }
 
 /** Names of the files of the data set. */
@@ -104,8 +110,14 @@ export function prepareData(
 ): { readonly options: DataOptions; readonly train?: Dataset } {
   const partition = partitionOf(words, workers);
   if (words.model === 'bowl') return { options: { partition, train: null, test: null } };
-  const { train, test } = loadParts(words, input);
-  return { options: { partition, train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) }, train };
+  const { train, test, encoding, misfit } = loadParts(words, input);
+  const modelProvenance = {
+    ...(encoding && { encoding: JSON.stringify(encoding) }),
+    ...(misfit !== undefined && { misfit }),
+    ...(isPersonal(earlierMarks(words, input.files) ?? {}) && { startsPersonal: true }),
+  };
+  const parts = { train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) };
+  return { options: { partition, ...parts, ...(Object.keys(modelProvenance).length > 0 && { modelProvenance }) }, train };
 }
 
 /** The options for reading user-supplied data. */
@@ -147,11 +159,29 @@ export function notesOnData(words: DataWords, { files, gunzip }: Pick<PrepareInp
   if (words.model === 'bowl') return [];
   try {
     const samples = findDataset(words.dataset, ownOptionsOf(words))?.samples?.({ files, gunzip });
-    return samples?.notes.map((note) => printable(`${samples.name}: ${note}`)) ?? [];
+    const notes = samples?.notes.map((note) => `${samples.name}: ${note}`) ?? [];
+    return [...notes, ...notesOnEarlierModel(words, { files, gunzip })].map((note) => printable(note));
   } catch (error) {
-    if (error instanceof DatasetRefused) return [];
+    if (error instanceof DatasetRefused || error instanceof SectionRefused) return [];
     throw error;
   }
+}
+
+/** How the data differ from those of the model that the training starts from. */
+function notesOnEarlierModel(words: DataWords, input: Pick<PrepareInput, 'files' | 'gunzip'>): readonly string[] {
+  const marks = earlierMarks(words, input.files);
+  if (marks === undefined) return [];
+  const format = ownName(words.dataset)?.format;
+  const hasEncoding = parseEncoding(marks[provenanceMarks.encoding]) !== undefined;
+  if (hasEncoding && format !== undefined) {
+    const { differences = [] } = loadParts(words, input);
+    return differences.length === 0 ? [] : [`The earlier model was trained on other data. ${differences.join(' ')}`];
+  }
+  const earlier = hasEncoding ? 'data of your own' : marks[provenanceMarks.dataset];
+  if (earlier === words.dataset) return [];
+  const byPosition = 'features and classes are matched by position';
+  if (earlier !== undefined) return [`The earlier model was trained on ${earlier.slice(0, 60)}, so ${byPosition}.`];
+  return format === undefined ? [] : [`The earlier model does not record its columns and scaling, so ${byPosition}.`];
 }
 
 /** Warns of an option that has no effect on this data set or partition. */
@@ -171,14 +201,37 @@ export function partitionAdvice({ partition, partitionBy }: ReadingWords): reado
   return [`training.partition is ${partition}, so ${partitionBy} does not divide the samples: training.partition: column does that.`];
 }
 
-/** The training and the test set. Throws `SectionRefused`. */
-export function loadParts(words: DataWords, { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>): DatasetSplit {
+export interface LoadedParts extends DatasetSplit {
+  /** Of data of a user. */
+  readonly encoding?: Encoding;
+  /** Sentences on what differs from the data of the earlier model. */
+  readonly differences?: readonly string[];
+  readonly misfit?: string;
+}
+
+function fittedParts(parts: DatasetSplit, own: Encoding, earlier: Encoding | undefined): LoadedParts {
+  const fit = fitTo(own, earlier ?? own);
+  if (typeof fit === 'string') {
+    const differences = [`Its weights do not fit these features and classes: ${fit}.`];
+    return { ...parts, encoding: own, misfit: fit, differences };
+  }
+  const { encoding, notes: differences } = fit;
+  if (encoding === own) return { ...parts, encoding };
+  const [train, test] = [recoded(parts.train, own, encoding), recoded(parts.test, own, encoding)];
+  return { train, test, scales: scalesOf(encoding), encoding, differences };
+}
+
+/** The training and the test set, encoded as the model of `start` or `resume` needs them. Throws `SectionRefused`. */
+export function loadParts(words: DataWords, { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>): LoadedParts {
   requireFittingWords(words);
   const definition = present(findDataset(words.dataset, ownOptionsOf(words)), `dataset ${words.dataset}`);
   try {
     const parts = definition.load({ files, gunzip, seed: words.seed });
     refuseTooMany(parts.train.labels.length);
-    return parts;
+    const samples = definition.samples?.({ files, gunzip });
+    if (samples === undefined) return parts;
+    const earlier = parseEncoding(earlierMarks(words, files)?.[provenanceMarks.encoding]);
+    return fittedParts(parts, encodingOf(samples, parts, ownOptionsOf(words)), earlier);
   } catch (error) {
     if (error instanceof DatasetRefused) throw new SectionRefused(error.message, ['dataset']);
     throw error;

@@ -277,6 +277,8 @@ export interface RunOutcome {
   readonly modelField: string;
   /** The model as a file that other tools read; `section` is the protocol's prepared section. */
   readonly modelFile?: (section: ValueMap, model: Uint8Array) => Uint8Array;
+  /** Whether an observation of that kind reports the best model so far, which live nodes then keep. */
+  readonly isBest?: (data: ValueMap) => boolean;
   /** What a run's folder gets as artifact.json, beside the model. */
   readonly artifact?: ArtifactDefinition;
   /** How a run's folder gets checkpoints, from which another run can continue. */

@@ -1,4 +1,5 @@
 /** Concludes a run in any world: writes its verdict and moves its folder into place. */
+import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { toHex } from '../kernel/bytes.ts';
 import { shellWord } from '../kernel/plain-words.ts';
@@ -7,6 +8,7 @@ import type { RunArtifact } from '../protocols/define.ts';
 import { roleFilesOf } from '../scenario/role-files.ts';
 import { expectationResults } from './expectation-results.ts';
 import { RunFolder } from './folder.ts';
+import { runFiles } from './folder/place.ts';
 import type { Settled } from './folder/place.ts';
 import { replaceVerdict } from './folder/replace-verdict.ts';
 import { runId } from '../scenario/identity.ts';
@@ -56,6 +58,9 @@ export async function concludeRun(
       const named = (path: string): string => (path === folder.path ? options.folder! : join(dirname(options.folder!), basename(path)));
       shown = named(settled.path);
       notes = notesOf(settled, named);
+    }
+    if (existsSync(join(settled.path, runFiles.bestModel))) {
+      notes = [...notes, `${runFiles.bestModel} has the model of the best round, and ${runFiles.model} that of the last.`];
     }
     if (options.twice && verdict.partial !== true) {
       const finding = await findingOfSecondRun(settled.path, options);

@@ -13,6 +13,7 @@ import type { BlobStore, Sha256 } from '../kernel/blobs.ts';
 import { toHex } from '../kernel/bytes.ts';
 import { addLate } from '../kernel/late-fields.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
+import type { DrawsVersion } from '../kernel/draws.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { OwnModule } from '../kernel/modules.ts';
@@ -107,7 +108,7 @@ export function specificationsOf(
   supplies: Pick<Supplies, 'publicKeyOf' | 'honestRole'>,
 ): NodeSpecification[] {
   const { counts, ids } = membersOf(scenario);
-  const draws: 1 | 2 = scenario.draws ?? 1;
+  const draws: DrawsVersion = scenario.draws ?? 1;
   return Object.entries(ids).flatMap(([name, nodes]) => {
     const role = present(registry.roles.get(name), `the role "${name}"`);
     const config = configurationOf(role, sections, counts, ids);
@@ -154,6 +155,13 @@ function underKey<T>(key: string, prepareSection: () => T): T {
   }
 }
 
+/** A prepared section without the key for its model files, which would otherwise be in every snapshot. */
+export function forActors(section: ValueMap): ValueMap {
+  if (section?.['modelProvenance'] === undefined) return section;
+  const { modelProvenance: _, ...rest } = section;
+  return rest;
+}
+
 /** What a node of a role is configured with, but for public keys. */
 export function configurationOf(
   role: RoleDefinition,
@@ -168,7 +176,7 @@ export function configurationOf(
   for (const owner of [...amongRoles(role, new Set(Object.keys(counts))).protocols, role]) {
     if (owner.section === undefined) continue;
     const { key, configures = key } = owner.section;
-    config[configures] = present(sections[key], `the section "${key}"`);
+    config[configures] = forActors(present(sections[key], `the section "${key}"`));
   }
   return config;
 }

@@ -11,6 +11,7 @@ import { peersOutline } from '../actors/peers/outline.ts';
 import { swarmOutline } from '../actors/swarm/outline.ts';
 import type { SystemOutline } from '../actors/system.ts';
 import { tunnelsOutline } from '../actors/tunnels/outline.ts';
+import type { OpenProvenance } from '../protocols/provenance.ts';
 import type { UnloadedSystem } from './needed-systems.ts';
 
 function onDemand(outline: SystemOutline, roleNames: string[], load: UnloadedSystem['load']): UnloadedSystem {
@@ -41,3 +42,11 @@ export const systemsOnDemand: readonly UnloadedSystem[] = [
   onDemand(inferenceOutline, ['layer-server', 'inference-client'],
     async () => (await import('../actors/inference/system.ts')).inference),
 ];
+
+/** Loads the code that compares a deployed node with its records; undefined for a role that keeps no model. */
+export async function provenanceOf(role: string): Promise<OpenProvenance | undefined> {
+  const isFederated = role === 'aggregator' || role === 'worker';
+  if (!isFederated && !['parameter-server', 'async-worker', 'swarm-peer', 'gossip-learner'].includes(role)) return undefined;
+  const { openFederated, openLearner } = await import('../protocols/training/restart.ts');
+  return isFederated ? openFederated : openLearner;
+}

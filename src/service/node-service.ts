@@ -16,11 +16,13 @@ import type { NodeFolder } from '../node/storage/node-folder.ts';
 import { unconducted } from '../node/host/orders.ts';
 import type { NodeReport } from '../node/host/orders.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
+import type { SettingsExchange } from '../node/transport/settings.ts';
 import type { NodeStatus } from '../node/control/answers.ts';
 import { Accelerator } from '../compute/webgpu/accelerator.ts';
 import { DeviceProcess } from '../compute/webgpu/device-process.ts';
 import { computeThreads, runnersOfOneNode } from '../compute/task-runners.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
+import { keepingBestModel } from './best-model.ts';
 import type { ClockWatch } from './clock-watch.ts';
 import { beginLife } from './life.ts';
 import type { Life } from './life.ts';
@@ -29,6 +31,7 @@ import { ModelKeeper } from './model-keeper.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
 import type { NodeLog } from './node-log.ts';
 import { refusalOf } from './node-refused.ts';
+import type { ProvenanceKeeper } from './provenance-keeper.ts';
 import type { ReachWatch } from './reach-watch.ts';
 import { ProgramRunner } from '../compute/program-runner.ts';
 
@@ -42,6 +45,7 @@ export interface NodeServiceParts {
   readonly watcher: NodeWatcher;
   readonly clock: ClockWatch;
   readonly reach: ReachWatch;
+  readonly keeper?: ProvenanceKeeper | undefined;
 }
 
 /** The purpose of a life. */
@@ -58,6 +62,7 @@ export class NodeService {
   #phase: NodeStatus['phase'] = 'starting';
   #states: readonly string[] = [];
   #life: Life | undefined;
+  #beginning: Promise<Life> | undefined;
   /** The purpose of the current life, and that of the next one. */
   #purpose: Purpose | undefined;
   #next: Purpose | undefined;
@@ -73,10 +78,13 @@ export class NodeService {
     const data = { numerics: webGpuNumerics };
     const logChange = (placement: Placement): void =>
       parts.log.say('device' in placement ? 'info' : 'warn', `trains on ${placementWords(placement)}`, { data });
-    this.#accelerator = parts.configuration.accelerator && new Accelerator(() => new DeviceProcess(), logChange);
+    const trains = parts.configuration.accelerator !== undefined && !parts.loaded.isWithoutData;
+    this.#accelerator = trains ? new Accelerator(() => new DeviceProcess(), logChange) : undefined;
     this.#runnerFor = (blobs: BlobStore) => this.#accelerator?.beside(exact(blobs), blobs) ?? exact(blobs);
     const { loaded: { specification: { role }, network: { sections } }, configuration: { data: folder }, log } = parts;
-    this.models = new ModelKeeper({ role, sections, folder, log, named: (blob) => this.#life?.blobs.named(blob) });
+    this.models = new ModelKeeper({
+      role, sections, folder, log, named: (blob) => this.#life?.blobs.named(blob), provenance: parts.keeper?.provenance,
+    });
   }
 
   /** The fields of the status of a node that uses WebGPU. */
@@ -146,7 +154,8 @@ export class NodeService {
     this.#phase = 'starting';
     this.#purpose = purpose;
     const ended = Promise.withResolvers<LifeEnd>();
-    const life = await this.#begin(purpose, (said) => this.#hear(said, ended.resolve));
+    this.#beginning = this.#begin(purpose, (said) => this.#hear(said, ended.resolve));
+    const life = await this.#beginning;
     this.#life = life;
     const leave = (): void => void life.node.stop();
     signal.addEventListener('abort', leave, { once: true });
@@ -182,7 +191,7 @@ export class NodeService {
     const isConfidential = specification.role.confidential === true;
     try {
       return await beginLife(network, {
-        report, watcher,
+        report, ...keepingBestModel(specification.role, () => this.#life, watcher),
         specification: purpose === 'stopWork' ? stopping(specification, work.asker) : specification,
         folder: data,
         isDeployed: true,
@@ -191,7 +200,7 @@ export class NodeService {
         runnerFor: this.#runnerFor,
         standing: { ...unconducted, showsStates: true },
         transportOptions: {
-          ...transportOptions, reach: reach.hear,
+          ...transportOptions, reach: reach.hear, settings: this.#settingsExchange(),
           log: (line) => log.say('warn', line),
           wallClock: { now: Date.now, compared: clock.compared },
         },
@@ -199,6 +208,21 @@ export class NodeService {
     } catch (error) {
       throw refusalOf(error) ?? error;
     }
+  }
+
+  #settingsExchange(): SettingsExchange | undefined {
+    const { keeper } = this.#parts;
+    return keeper && {
+      own: () => keeper.provenance.statement(),
+      accepts: async (peer, settings) => {
+        await this.#beginning; // The transport listens before the life has begun.
+        if (this.#life === undefined) return false;
+        const { isAccepted, isNews = false } = await keeper.hear(peer, settings, this.#life.folder.records);
+        // Peers ask once for each connection, and the next life has new ones.
+        if (isNews) this.renew();
+        return isAccepted && !isNews;
+      },
+    };
   }
 
   /** Gives an operation of the node's owner to the actor of the current life. */

@@ -13,6 +13,7 @@ import type { NodeLog } from './node-log.ts';
 import { controlRefusalOf } from './node-refused.ts';
 import { NodeService } from './node-service.ts';
 import type { LifeEnd } from './node-service.ts';
+import { openProvenance } from './provenance-keeper.ts';
 import { ReachWatch } from './reach-watch.ts';
 import type { TraceSettings } from './trace-settings.ts';
 import type { WatchedParts } from './watched-node.ts';
@@ -31,7 +32,8 @@ export interface ServeNodeOptions {
 
 /** Runs a node until it has ended. Throws `NodeRefused` for errors that the user can fix. */
 export async function serveNode(options: ServeNodeOptions): Promise<LifeEnd> {
-  const { configuration, loaded, log, traces, signal } = options;
+  const { configuration, log, traces, signal } = options;
+  const { loaded, keeper } = await openProvenance(options.loaded, configuration.data, log);
   const { id, role: { name, confidential = false, logged } } = loaded.specification;
   if (confidential) log.say('info', `the role ${name} is confidential: this node keeps no journal`);
   // Watchers that are added later get all entries from then on.
@@ -45,7 +47,7 @@ export async function serveNode(options: ServeNodeOptions): Promise<LifeEnd> {
   watchers.push(view);
   const clock = new ClockWatch(log);
   const reach = new ReachWatch(log, configuration.relay === 'use');
-  const service = new NodeService({ configuration, loaded, work, log, clock, reach, watcher: watchersOf(watchers) });
+  const service = new NodeService({ configuration, loaded, work, log, clock, reach, keeper, watcher: watchersOf(watchers) });
   watchers.push(service.models);
   watchers.push(new JournalLimit(configuration.data, configuration.journalMax, lotOfSystem(), (bytes) => {
     log.say('info', `the journal of this life has ${Math.round(bytes / 1_024)} KiB: the next life begins`);

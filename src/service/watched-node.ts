@@ -11,6 +11,8 @@ import { Progress } from '../node/telemetry/progress.ts';
 import { ProcessMetrics } from '../node/telemetry/process-metrics.ts';
 import type { ClockWatch } from './clock-watch.ts';
 import { leafStatesOf } from '../actors/chart/leaf-states.ts';
+import { peekVaultFile } from '../node/storage/vault-file.ts';
+import { SystemGauges } from '../node/telemetry/system-gauges.ts';
 import type { LoadedNode } from './load-node.ts';
 import type { NodeService } from './node-service.ts';
 import type { ReachWatch } from './reach-watch.ts';
@@ -39,9 +41,17 @@ export interface WatchedByMetrics {
 export function watchMetrics(parts: WatchedParts): WatchedByMetrics {
   const metrics = new Metrics();
   const ofProcess = new ProcessMetrics(metrics);
+  const { specification: { role: { name: role }, config }, network: { registry } } = parts.loaded;
+  const definitions = registry.systems.flatMap((system) => system.gauges ?? []);
+  const gauges = new SystemGauges(definitions, { role, config, vault: () => peekVaultFile(parts.folder) });
+  const common = new MetricWatcher(metrics, role);
+  const wrote: NodeWatcher['wrote'] = (entry) => {
+    common.wrote(entry);
+    gauges.wrote(entry);
+  };
   return {
-    node: new WatchedNode({ ...parts, metrics, ofProcess }),
-    watcher: new MetricWatcher(metrics, parts.loaded.specification.role.name),
+    node: new WatchedNode({ ...parts, metrics, ofProcess, gauges }),
+    watcher: { wrote, settled: common.settled },
     countRefusal: (reason) => metrics.count('orrery_http_refused_total', reason),
     close: () => ofProcess.close(),
   };
@@ -50,6 +60,7 @@ export function watchMetrics(parts: WatchedParts): WatchedByMetrics {
 interface AllParts extends WatchedParts {
   readonly metrics: Metrics;
   readonly ofProcess: ProcessMetrics;
+  readonly gauges: SystemGauges;
 }
 
 class WatchedNode implements ControlledNode {
@@ -107,8 +118,9 @@ class WatchedNode implements ControlledNode {
   }
 
   metrics(): string {
-    const { metrics, ofProcess, service, view, work, progress, clock } = this.#parts;
+    const { metrics, ofProcess, service, view, work, progress, clock, gauges } = this.#parts;
     ofProcess.refresh();
+    gauges.showIn(metrics);
     metrics.note('orrery_peers_connected', view.peers.length);
     metrics.note('orrery_mailbox_inputs', service.mailboxSize);
     if (view.lastStepMs !== null) metrics.note('orrery_last_step_timestamp_seconds', view.lastStepMs / 1_000);

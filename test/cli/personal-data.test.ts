@@ -182,7 +182,7 @@ test('manifests are read as editors save them, and refused when they were change
   expect(await project.refusal('privacy consent ada --until 2999-01-01 --out file.json')).toContain('exists already');
 });
 
-test('the artifact of a deployment names its model, and is refused without the digest of its seed', async () => {
+test('the artifact of an earlier deployment claims no privacy, and is refused without the digest of its seed', async () => {
   const project = new PrivateProject();
   const marks = (round = '2', scenario = 'clinic') => ({ 'orrery.deployed.round': round, 'orrery.deployed.scenario': scenario });
   const write = (name: string, inputs: number, metadata: Record<string, string> = marks()): void =>
@@ -202,7 +202,7 @@ test('the artifact of a deployment names its model, and is refused without the d
   expect(await project.refusal(`${line} --set training.privacy.mock=true`)).toContain('adds no noise');
   await project.output(`${line} --out artifact.json`);
   const { seedDigest: _, ...artifact } = JSON.parse(project.read('artifact.json'));
-  expect(artifact).toMatchObject({ private: true, job: 'clinic', rounds: 2 });
+  expect(artifact).toMatchObject({ private: false, job: 'clinic', rounds: 2 });
   expect(await project.output('privacy verify artifact.json --model model')).toContain('against everyone, aggregators included');
   expect(await project.refusal('privacy verify artifact.json --model other')).toContain('other is not the model of artifact.json');
   project.write('artifact.json', JSON.stringify(withHash(artifact)));

@@ -15,8 +15,8 @@ const scenarios: Readonly<Record<string, readonly string[]>> = {
   marketplace: [], 'paid-inference': [], 'mix-dies': [], 'battery-runs-out': [],
 };
 
-/** Entries that no scenario here writes: only an owner's commands do. The test of the runbook finds `personal-rows`. */
-const ofOwners = ['personal-rows'];
+/** Entries that no scenario here writes: only live hosts and commands do. The test of the runbook finds `personal-rows`. */
+const ofOwners = ['orrery/provenance', 'orrery/best-model', 'personal-rows'];
 
 test('the inventory lists every record and vault entry that the roles write, and no entry that none writes', async () => {
   const inventory = await readInventory();

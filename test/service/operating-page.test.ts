@@ -6,6 +6,7 @@ import { Metrics } from '../../src/node/telemetry/metrics.ts';
 import { metricTable } from '../../src/node/telemetry/metric-table.ts';
 import type { MetricName, MetricRow } from '../../src/node/telemetry/metric-table.ts';
 import { trainingWork } from '../../src/actors/learning/training-work.ts';
+import { systems } from '../../src/actors/systems.ts';
 
 const textOf = (name: string): string => readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8');
 
@@ -17,11 +18,15 @@ function tableOf(column: string): string[] {
   return lines.slice(2, lines.findIndex((line) => !line.startsWith('|')));
 }
 
+const gauges = [
+  ...Object.entries(trainingWork.gauges).map(([name, { about }]) => ({ name, about })),
+  ...systems.flatMap((system) => system.gauges ?? []),
+];
 const metrics = Object.entries(metricTable) as [MetricName, MetricRow][];
 
 it('every metric has its row, and a name as Prometheus wants it', () => {
   const rows = metrics.map(([name, { type, label = '', about }]) => `| \`${name}\` | ${type} | ${label} | ${about} |`);
-  const ofWork = Object.entries(trainingWork.gauges).map(([name, { about }]) => `| \`${name}\` | gauge |  | ${about} |`);
+  const ofWork = gauges.map(({ name, about }) => `| \`${name}\` | gauge |  | ${about} |`);
   expect(tableOf('metric')).toEqual([...rows, ...ofWork]);
   for (const [name, { type }] of metrics) expect(name.endsWith('_total'), name).toBe(type === 'counter');
 });
@@ -37,11 +42,12 @@ it('every query of the dashboard names a metric that is exported', () => {
     if (type === 'counter') all.count(name, label);
     else all.note(name, 1, label);
   }
-  for (const [name, { about }] of Object.entries(trainingWork.gauges)) all.show(name, about, 1);
+  for (const { name, about } of gauges) all.show(name, about, 1);
   const exported = new Set(Array.from(all.text().matchAll(/^([a-z_]+)/gmu), ([name]) => name));
   const { panels } = JSON.parse(textOf('grafana-live-nodes.json')) as { panels: { title: string; targets: { expr: string }[] }[] };
   const queries = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
   expect(queries.length).toBeGreaterThan(panels.length - 1);
+  for (const { name } of gauges) expect(queries.join()).toContain(name);
   for (const query of queries) {
     const names = query.match(/\b(?:orrery|process|nodejs)_[a-z_]+/gu) ?? [];
     expect(names.length, query).toBeGreaterThan(0);

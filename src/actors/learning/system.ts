@@ -11,10 +11,12 @@ import { aggregator } from './aggregator.ts';
 import { bootstrap } from './bootstrap.ts';
 import { client } from './client.ts';
 import { learningOutline } from './outline.ts';
+import { privacyGauges } from './privacy-gauges.ts';
 import { worker } from './worker.ts';
 
 export const learning: SystemDefinition = {
   ...learningOutline,
   roles: [aggregator, bootstrap, client, worker],
   adversaries: [...forgeries, staleReplay, labelFlip, equivocation, silence, splitView, curious],
+  gauges: privacyGauges,
 };

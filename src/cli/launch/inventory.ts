@@ -29,6 +29,8 @@ const InventorySchema = Schema.Struct({
     purpose: Schema.NonEmptyString,
     retention: Schema.NonEmptyString,
     deletion: Schema.NonEmptyString,
+    /** False for an entry that tells a person nothing new, so that filled notices stay valid. */
+    inNotices: Schema.optionalKey(Schema.Boolean),
   })),
   disclosures: Schema.Array(Schema.Struct({ ...Scope, says: Schema.NonEmptyString })),
 });

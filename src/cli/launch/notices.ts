@@ -36,6 +36,11 @@ const filled = (name: string, text: string | undefined): string => (text?.trim()
 const unfilledIn = (text: string): string[] =>
   [...new Set(Array.from(text.matchAll(/\[TO FILL: ([^\]]*)\]|\{\{(\w+)\}\}/gu), ([, marked, bare]) => marked ?? bare!))];
 
+async function noticedInventory(scenario: ResolvedScenario): Promise<Inventory> {
+  const inventory = inventoryOf(await readInventory(), scenario);
+  return { ...inventory, entries: inventory.entries.filter(({ inNotices = true }) => inNotices) };
+}
+
 /** The last line of a document. It changes when the nodes store or disclose something else. */
 function markOf(inventory: Inventory, scenario: ResolvedScenario): string {
   const digest = sha256Node(Buffer.from(JSON.stringify([inventory, rolesOf(scenario)])));
@@ -75,8 +80,9 @@ export interface NoticeFlags {
 /** `orrery privacy notice`. */
 export async function notice(place: string, flags: NoticeFlags, surroundings: Surroundings): Promise<number> {
   const { terminal, engine } = surroundings;
-  const { scenario } = await scenarioAt(place, flags.set, (await engine()).systems);
-  const inventory = inventoryOf(await readInventory(), scenario);
+  const { scenario, notes } = await scenarioAt(place, flags.set, (await engine()).systems);
+  for (const note of notes) terminal.words(note);
+  const inventory = await noticedInventory(scenario);
   const fields = fieldsOf(inventory, scenario, flags.operator === undefined ? {} : await readYaml(flags.operator, DetailsSchema));
   const files = documents.map((name) => join(flags.out, name));
   const texts = documents.map((name) => readFileSync(operatorFile(name), 'utf8')
@@ -99,7 +105,7 @@ export async function notice(place: string, flags: NoticeFlags, surroundings: Su
 export async function checkNotices(scenario: ResolvedScenario, folder: string | undefined): Promise<Outcome> {
   const remedy = 'write them with `orrery privacy notice DEPLOYMENT --operator FILE`, and name their folder with --notices';
   if (folder === undefined) return unchecked('no privacy notice and terms were named', remedy);
-  const mark = markOf(inventoryOf(await readInventory(), scenario), scenario);
+  const mark = markOf(await noticedInventory(scenario), scenario);
   return unless(documents.map((name) => join(folder, name)).flatMap((file) => {
     const text = orRefuse('read', file, () => readFileSync(file, 'utf8'));
     const unfilled = unfilledIn(text);

@@ -3,6 +3,9 @@ import { existsSync } from 'node:fs';
 import { counted } from '../../kernel/plain-words.ts';
 import { decodeDataset, featuresPerSample } from '../../ml/data/dataset.ts';
 import type { Dataset, Scale } from '../../ml/data/dataset.ts';
+import { parseEncoding } from '../../ml/data/encoding.ts';
+import type { Encoding } from '../../ml/data/encoding.ts';
+import { scalesOf } from '../../ml/data/recoding.ts';
 import { keepFileOutOfGit } from '../../platform/git-ignore.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { createFile } from '../../platform/whole-file.ts';
@@ -23,6 +26,18 @@ export interface AccessFlags {
 }
 
 type Cell = number | string | null;
+type Form = Pick<RowForm, 'scales' | 'classNames' | 'outputs' | 'features'>;
+
+/** The form that rows were enrolled in. The scenario's data set may have changed since. */
+function formOf(encoding: Encoding | undefined): Form | undefined {
+  if (encoding === undefined) return undefined;
+  const { kind, columns, predicts, outputs, label } = encoding;
+  const { features, targets } = scalesOf(encoding);
+  return {
+    scales: { features: kind === 'pixels' ? undefined : features, targets }, features: columns ?? undefined,
+    classNames: [outputs], outputs: predicts === 'numbers' ? outputs : [label ?? 'label'],
+  };
+}
 
 /** Undoes the scaling, to the six digits that 32 bits keep. A column that is constant in the public data set was not stored. */
 function unscaled(values: Float32Array | Uint8Array, scale: Scale | undefined): (number | null)[] {
@@ -36,7 +51,7 @@ function unscaled(values: Float32Array | Uint8Array, scale: Scale | undefined): 
 }
 
 /** The rows with the columns of the file that they were enrolled from. Without a form they have the values that are stored. */
-function rowsOf(data: Dataset, form: RowForm | undefined): Record<string, Cell | Cell[]>[] {
+function rowsOf(data: Dataset, form: Form | undefined): Record<string, Cell | Cell[]>[] {
   const [width, all] = [featuresPerSample(data), 'pixels' in data ? data.pixels : data.values];
   return Array.from(data.labels, (label, row) => {
     const values = unscaled(all.subarray(row * width, (row + 1) * width), form?.scales?.features);
@@ -69,20 +84,21 @@ export async function access(
   const worker = new StoppedWorker(folder);
   let dataProducts;
   try {
-    const sealed = worker.rows();
+    const sealed = worker.enrolled();
     if (sealed === undefined) throw new CommandRefused(`the rows in ${folder} are damaged or of a later Orrery: restore records.sqlite`);
     dataProducts = worker.change((vault) => accountsOf(vault, node, at).filter((one) => one.subject === subject).map((account) => {
       const { dataProduct, consent: state, hasKey, budget, limit, spent, charges } = account;
-      const stored = sealed.find((one) => one.subject === subject && one.dataProduct === dataProduct);
+      const stored = sealed.rows.find((one) => one.subject === subject && one.dataProduct === dataProduct);
       const bytes = stored && unsealRows(vault, stored);
       if (bytes === undefined && stored !== undefined && hasKey) throw new CommandRefused(`the rows of ${subject} are damaged`);
       const data = bytes === undefined || bytes.length === 0 ? undefined : decodeDataset(bytes, 'rows');
       const fits = data !== undefined && form !== undefined && dataProduct === trained
         && featuresPerSample(data) === featuresPerSample(form.empty);
+      const recorded = formOf(parseEncoding(sealed.encodings.get(dataProduct)));
       return {
         dataProduct, state, consent: vault.get(personalHandles.consent(account)) ?? null,
         earlierConsents: vault.get(personalHandles.revoked(account)) ?? [], budget: { state: budget, limit, spent, charges },
-        isDeleted: !hasKey, rows: data === undefined ? [] : rowsOf(data, fits ? form : undefined),
+        isDeleted: !hasKey, rows: data === undefined ? [] : rowsOf(data, recorded ?? (fits ? form : undefined)),
       };
     }));
   } finally {

@@ -6,15 +6,16 @@ import { readSafetensors, SafetensorsRefused } from '../../ml/models/safetensors
 import { sha256Node } from '../../platform/sha256.ts';
 import { consentFaults, faultOfConsent } from '../../protocols/personal-data/consent.ts';
 import {
-  Artifact, artifactLines, artifactOf, artifactSchemaId, assumptionLines, contradictionIn, hasPrivacy,
+  Artifact, artifactLines, artifactSchemaId, artifactUnder, assumptionLines, contradictionIn, hasPrivacy, privateTermsOf,
 } from '../../protocols/private-training/artifact.ts';
+import { deployedMarks, provenanceMarks, trainedOf } from '../../protocols/training/provenance.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { checked, checkedConsent, now, readBytes, readDocuments, schemaIdOf, writeLines } from './document-files.ts';
 import type { Found } from './document-files.ts';
 import { nameOf } from './flag-values.ts';
-import { deployedMarks } from './model.ts';
+import { recordedClaim } from './recorded-claim.ts';
 import { loadTraining, withoutPrivacy } from './training-scenario.ts';
 
 export interface ArtifactFlags {
@@ -32,10 +33,10 @@ const modelMebibytesMax = 512;
 
 export async function artifact(name: string, flags: ArtifactFlags, surroundings: Surroundings): Promise<number> {
   const { file, scenario, options } = await loadTraining(name, flags.set, 'deployed', surroundings);
-  if (!hasPrivacy(options)) throw withoutPrivacy(file);
+  const { model: shape } = trainedOf(options);
   const model = readBytes(flags.model, modelMebibytesMax);
   try {
-    parametersOfFile(options.model, model);
+    parametersOfFile(shape, model);
   } catch (error) {
     if (!(error instanceof SafetensorsRefused)) throw error;
     throw new CommandRefused(`${flags.model} does not hold the model of ${file}: ${error.message}`);
@@ -46,14 +47,20 @@ export async function artifact(name: string, flags: ArtifactFlags, surroundings:
     throw new CommandRefused(`${flags.model} is not from a deployed training of ${file}: ${remedy}`);
   }
   const round = Number(metadata[deployedMarks.round]);
-  if (!Number.isInteger(round) || round <= (options.resumed?.round ?? 0) || round > options.rounds) {
+  const planned = hasPrivacy(options) ? privateTermsOf(options) : undefined;
+  const claim = recordedClaim(flags.model, metadata, round, planned);
+  if (claim === undefined) throw withoutPrivacy(file);
+  const { terms, doubts, notes } = claim;
+  const roundsMax = provenanceMarks.privacy in metadata ? Infinity : Number(options['rounds']);
+  if (!Number.isInteger(round) || round <= terms.origin.earlierRounds || round > roundsMax) {
     throw new CommandRefused(`${flags.model} is of round ${round}, which ${file} does not have: give the --set flags that the nodes had`);
   }
   const job = flags.job === undefined ? scenario.name : nameOf('--job', flags.job);
-  const document = artifactOf(options, { job, modelDigest: toHex(sha256Node(model)), round, isSimulated: false, atUs: Date.now() * 1_000 });
+  const finished = { job, modelDigest: toHex(sha256Node(model)), round, isSimulated: false, atUs: Date.now() * 1_000 };
+  const document = artifactUnder(terms, shape.name, finished, doubts);
   const { terminal } = surroundings;
   writeLines([JSON.stringify(document, null, 2)], flags.out, terminal);
-  for (const line of artifactLines(document)) terminal.words(line);
+  for (const line of [...notes, ...artifactLines(document)]) terminal.words(line);
   return exitCodes.pass;
 }
 

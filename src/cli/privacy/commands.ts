@@ -220,6 +220,7 @@ function addArtifacts(privacy: Command, surroundings: Surroundings, end: End): v
     .argument('<scenario>', 'the scenario that the nodes ran')
     .argument('<folder>', 'the folder of a stopped aggregator')
     .option('--out <file>', 'a new file', 'model.safetensors')
+    .option('--best', 'take the best round of early stopping instead of the last')
     .addOption(setOption())
     .addHelpText('after', examples(
       ['as model.safetensors', 'orrery privacy model clinic.yaml nodes/aggregator-00'],

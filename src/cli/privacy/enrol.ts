@@ -1,6 +1,7 @@
 /** `orrery privacy enrol`: stores consents, budgets and encrypted rows at a stopped worker. It takes all persons, or none. */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { shardKey } from '../../actors/learning/worker/context.ts';
 import { ActRefused } from '../../crypto/acts.ts';
 import type { ActContext } from '../../crypto/acts.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
@@ -18,11 +19,13 @@ import type { Consent, Use } from '../../protocols/personal-data/consent.ts';
 import { readPersonalRows } from '../../protocols/personal-data/rows.ts';
 import { accountsOf, enrolPerson, openRows, personalHandles, personsMax, sealRows } from '../../protocols/personal-data/store.ts';
 import type { Account, SealedRows } from '../../protocols/personal-data/store.ts';
+import { largeDelta } from '../../protocols/private-training/delta-advice.ts';
 import type { TrainingOptions } from '../../protocols/training/options.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { checkedConsent, now, readBytes, readDocuments } from './document-files.ts';
+import { inOneEncoding } from './enrolled-encoding.ts';
 import { numberOf } from './flag-values.ts';
 import { loadTraining, rowFormIn } from './training-scenario.ts';
 import type { LoadedTraining } from './training-scenario.ts';
@@ -44,7 +47,13 @@ interface Enrolment {
   readonly consents: ReadonlyMap<string, Consent>;
   /** Encoded data sets, by subject. */
   readonly rows: ReadonlyMap<string, Uint8Array>;
+  /** Their `Encoding`, unless the data set is built in. */
+  readonly encoding: string | undefined;
 }
+
+type Enrolled = NonNullable<ReturnType<StoppedWorker['enrolled']>>;
+
+const otherDataRemedy = 'enrol all persons in one command, or use a new data product';
 
 function refuse(message: string): never {
   throw new CommandRefused(`${message}. No person was enrolled.`);
@@ -103,15 +112,15 @@ function requireSameLayout(vault: ActContext, kept: readonly SealedRows[], { row
     const opened = openRows(vault, one, use);
     if (typeof opened === 'string') continue;
     if (equalBytes(layoutOf(opened), layoutOf(fresh!))) return;
-    refuse(`the rows of ${one.subject} were enrolled for another data set: enrol all persons in one command, or use a new data product`);
+    refuse(`the rows of ${one.subject} were enrolled for another data set: ${otherDataRemedy}`);
   }
 }
 
 /** Changes the vault, and gives the blob of all rows. */
-function enrolAll(vault: ActContext, before: readonly SealedRows[], enrolment: Enrolment): Uint8Array {
+function enrolAll(vault: ActContext, before: Enrolled, enrolment: Enrolment, notes: string[]): Uint8Array {
   const { node, use: { dataProduct }, limit, consents, rows } = enrolment;
   // Rows whose key is gone are dropped, so that they do not pass for those of a person who consents again.
-  const kept = before.filter((one) =>
+  const kept = before.rows.filter((one) =>
     vault.get(personalHandles.key(one)) !== undefined && !(one.dataProduct === dataProduct && rows.has(one.subject)));
   const holding = new Set(kept.filter((one) => one.dataProduct === dataProduct).map(({ subject }) => subject));
   const lacking = [...consents.keys()].filter((subject) => !rows.has(subject) && !holding.has(subject));
@@ -125,8 +134,17 @@ function enrolAll(vault: ActContext, before: readonly SealedRows[], enrolment: E
       refuse(`${consent.subject} has revoked their consent: only a new one that begins after the revocation counts`);
     }
   }
-  requireSameLayout(vault, kept, enrolment);
-  return blobOfRows([...kept, ...Array.from(rows, ([subject, bytes]) => sealRows(vault, { subject, dataProduct }, bytes)!)]);
+  const all = inOneEncoding(vault, dataProduct, { kept, added: rows }, {
+    current: enrolment.encoding, stored: before.encodings.get(dataProduct), isTraining: before.keys.includes(shardKey),
+  });
+  if (typeof all === 'string') refuse(`the earlier rows were enrolled for another data set (${all}): ${otherDataRemedy}`);
+  if (all.note !== undefined) notes.push(all.note);
+  requireSameLayout(vault, all.kept, { ...enrolment, rows: all.added });
+  const encodings = new Map(before.encodings);
+  if (all.encoding === undefined) encodings.delete(dataProduct);
+  else encodings.set(dataProduct, all.encoding);
+  const sealed = Array.from(all.added, ([subject, bytes]) => sealRows(vault, { subject, dataProduct }, bytes)!);
+  return blobOfRows([...all.kept, ...sealed], encodings);
 }
 
 /** What the owner might not expect of the persons that were just enrolled. */
@@ -137,7 +155,9 @@ function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrol
     return subjects.length === 0 ? [] : [`${fewOf(subjects)}: ${words}.`];
   };
   const faults = limit === null ? [] : (['missingBudget', 'damagedBudget', 'foreignBudget'] as const);
+  const persons = accounts.filter(({ dataProduct }) => dataProduct === use.dataProduct).length;
   return [
+    ...largeDelta(limit?.delta ?? 0, persons, 'person').map((sentence) => `warning: ${sentence}`),
     ...remark(consentFaults.notYetValid, ({ consent }) => consent === 'notYetValid'),
     ...remark('the budget keeps its earlier limit and all its charges', (one) =>
       one.charges.length > 0 || (one.limit !== null && (one.limit.epsilon !== limit?.epsilon || one.limit.delta !== limit.delta))),
@@ -162,7 +182,7 @@ export async function enrol(name: string, folder: string, flags: EnrolFlags, sur
   const node = workerOf(folder, flags.id);
   const training = await loadTraining(name, flags.set, 'deployed', surroundings);
   const { file, scenario } = training;
-  const { consent: terms, privacy } = training.options as unknown as TrainingOptions;
+  const { consent: terms, privacy, modelProvenance } = training.options as unknown as TrainingOptions;
   if (terms === undefined) refuse(`the workers of ${file} train on dealt rows: set training.consent.rows to enrolled`);
   if (!scenario.nodes['worker']?.some((index) => makeNodeId('worker', index) === node)) refuse(`${file} has no ${node}: correct --id`);
   if (privacy === undefined && flags.epsilon !== undefined) refuse(`${file} has no training.privacy: leave --epsilon out`);
@@ -170,18 +190,23 @@ export async function enrol(name: string, folder: string, flags: EnrolFlags, sur
   const limit = privacy === undefined ? null : { epsilon: own ?? privacy.epsilon, delta: privacy.delta };
   const use = { purpose: terms.purpose, dataProduct: terms.dataProduct, at: now() };
   const consents = readConsents(flags.consent, use);
-  const enrolment = { node, use, limit, consents, rows: readRows(training, new Set(consents.keys()), flags, terminal.words) };
+  const read = readRows(training, new Set(consents.keys()), flags, terminal.words);
+  const enrolment = { node, use, limit, consents, rows: read, encoding: modelProvenance?.encoding };
   const worker = new StoppedWorker(folder);
   try {
     const remedy = 'restore records.sqlite, or move it away and enrol all persons again';
-    const before = worker.rows() ?? refuse(`the enrolled rows in ${folder} are damaged or of a later Orrery: ${remedy}`);
-    await worker.changeWithRows((vault) => enrolAll(vault, before, enrolment));
-    if (before.length > 0) compactOrWarn(worker, terminal.words);
+    const before = worker.enrolled() ?? refuse(`the enrolled rows in ${folder} are damaged or of a later Orrery: ${remedy}`);
+    const notes: string[] = [];
+    await worker.changeWithRows((vault) => enrolAll(vault, before, enrolment, notes));
+    if (before.rows.length > 0) compactOrWarn(worker, terminal.words);
     const accounts = worker.change((vault) => accountsOf(vault, node, use.at));
     const rows = [...enrolment.rows.values()].reduce((sum, one) => sum + (one.length && decodeDataset(one, 'rows').labels.length), 0);
     terminal.result(`Enrolled ${counted(consents.size, 'person')} with ${counted(rows, 'new row')} at ${node}.`);
-    for (const remark of remarksOn(accounts, enrolment)) terminal.words(remark);
+    for (const remark of [...notes, ...remarksOn(accounts, enrolment)]) terminal.words(remark);
     if (flags.rows !== undefined) terminal.words(`${flags.rows} still has the rows in the clear, and no deletion reaches it.`);
+  } catch (error) {
+    if (error instanceof DatasetRefused) refuse(error.message);
+    throw error;
   } finally {
     worker.close();
   }

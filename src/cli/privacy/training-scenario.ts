@@ -44,6 +44,7 @@ export async function loadTraining(
   if (problems.length > 0) throw refused(problems);
   const data = await readDataFiles(scenario, registry, place, dataFoldersOf(terminal.environment));
   if (data.kind === 'refused') throw refused(data.problems);
+  for (const note of [...loaded.notes, ...data.notes]) if (note.startsWith('warning: ')) terminal.words(note);
   try {
     const sections = prepareSections(scenario, registry, { files: data.files, gunzip: gunzipData }, new BlobStore(sha256Node));
     return { file, scenario, files: data.files, words: scenario.sections[key]!, options: sections[key]! };

@@ -42,12 +42,12 @@ async function deleteIn(subject: string, folder: string, say: (line: string) => 
       return { hadKey: deletePerson(vault, subject, now()), isEnrolled: persons.length > 0 };
     });
     say(`${folder}: ${hadKey ? `the key of ${subject} is destroyed` : `it has no key of ${subject}`}.`);
-    const before = worker.rows();
+    const before = worker.enrolled();
     if (before === undefined) throw new CommandRefused(`the rows in ${folder} are damaged or of a later Orrery, and stay as they are`);
-    const kept = before.filter((one) => one.subject !== subject);
-    const hadRows = kept.length < before.length;
+    const kept = before.rows.filter((one) => one.subject !== subject);
+    const hadRows = kept.length < before.rows.length;
     // Also when the rows are gone, since an earlier attempt may have ended before it compacted the file.
-    if (hadRows || (isEnrolled && worker.hasRecords)) await worker.keepRows(blobOfRows(kept));
+    if (hadRows || (isEnrolled && worker.hasRecords)) await worker.keepRows(blobOfRows(kept, before.encodings));
     if (hadRows) say(`${folder}: the encrypted rows are removed.`);
     return hadKey || isEnrolled || hadRows;
   } finally {

@@ -28,8 +28,10 @@ import {
 import { primitivesNode } from '../../platform/primitives.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
-import { hasPersonalData, personalRowsKey, readSealedRows, writeSealedRows } from '../../protocols/personal-data/store.ts';
-import type { SealedRows } from '../../protocols/personal-data/store.ts';
+import {
+  hasPersonalData, personalRowsKey, readRowEncodings, readSealedRows, writeSealedRows,
+} from '../../protocols/personal-data/store.ts';
+import type { RowEncodings, SealedRows } from '../../protocols/personal-data/store.ts';
 import { configuredIdOf } from '../../service/control-addresses.ts';
 import { CommandRefused } from '../command-refused.ts';
 
@@ -167,15 +169,23 @@ export class StoppedWorker {
 
   /** The enrolled rows; undefined if their record is damaged or of a later format. */
   rows(): readonly SealedRows[] | undefined {
-    if (!this.hasRecords) return [];
+    return this.enrolled()?.rows;
+  }
+
+  /** The same with their encodings, and the keys of all records. */
+  enrolled(): { rows: readonly SealedRows[]; encodings: RowEncodings; keys: readonly string[] } | undefined {
+    if (!this.hasRecords) return { rows: [], encodings: new Map(), keys: [] };
     let store: SqliteRecords | undefined;
     try {
       store = this.#openRecords();
       const blobs = new BlobStore(sha256Node);
       const { records, damaged } = store.restore((bytes) => void blobs.put(bytes));
-      if (records[personalRowsKey] === undefined) return damaged.includes(personalRowsKey) ? undefined : [];
+      const keys = Object.keys(records);
+      if (damaged.includes(personalRowsKey)) return undefined;
+      if (records[personalRowsKey] === undefined) return { rows: [], encodings: new Map(), keys };
       const bytes = blobs.named(String((records[personalRowsKey] as StoredRecord)?.value?.blob));
-      return bytes && readSealedRows(bytes);
+      const rows = bytes && readSealedRows(bytes);
+      return bytes && rows && { rows, encodings: readRowEncodings(bytes), keys };
     } catch (error) {
       throw refusalOf(error);
     } finally {
@@ -233,8 +243,9 @@ export class StoppedWorker {
 }
 
 /** Throws `CommandRefused` for more rows than a worker can hold. */
-export function blobOfRows(rows: readonly SealedRows[]): Uint8Array {
+export function blobOfRows(rows: readonly SealedRows[], encodings: RowEncodings): Uint8Array {
   const bytes = rows.reduce((sum, { sealed, subject, dataProduct }) => sum + sealed.length + subject.length + dataProduct.length + 64, 0);
-  if (bytes <= limits.blobBytesMax) return writeSealedRows(rows);
+  const ofEncodings = Buffer.byteLength(JSON.stringify([...encodings]));
+  if (bytes + ofEncodings <= limits.blobBytesMax) return writeSealedRows(rows, encodings);
   throw new CommandRefused(`a worker holds at most ${limits.blobBytesMax / 1_048_576} MiB of rows: enrol these persons at another worker`);
 }

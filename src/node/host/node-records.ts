@@ -13,6 +13,7 @@ import { childKey, drawUniform, purposes } from '../../kernel/draws.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
 import { vaultRecord } from '../../kernel/vault.ts';
 import { FaultyRecords } from '../storage/faulty-records.ts';
+import { isHostRecord } from '../storage/host-records.ts';
 import type { RecordStore } from '../storage/node-folder.ts';
 import { SaveFailed } from '../storage/save-failed.ts';
 import type { StepName } from './journal-entry.ts';
@@ -56,12 +57,13 @@ export class NodeRecords {
   restore(incarnation: number, fromBackup?: FromBackup): InputEvent {
     const { blobs, journal } = this.#parts;
     const lost: string[] = [];
-    this.#store.bitRot = (key) => this.#rots(key, incarnation) && lost.push(key) > 0;
+    this.#store.bitRot = (key) => !isHostRecord(key) && this.#rots(key, incarnation) && lost.push(key) > 0;
     const kept = this.#store.restore((bytes) => void blobs.put(bytes));
     const records: Record<string, Value> = {};
     const revisions: Record<string, number> = {};
     const removed: Record<string, number> = {};
     for (const [key, value] of Object.entries(kept.records)) {
+      if (isHostRecord(key)) continue;
       const record = value as unknown as Kept;
       this.#revision = Math.max(this.#revision, record.revision);
       if ('gone' in record) removed[key] = record.revision;
@@ -70,7 +72,7 @@ export class NodeRecords {
         revisions[key] = record.revision;
       }
     }
-    const { damaged } = kept;
+    const damaged = kept.damaged.filter((key) => !isHostRecord(key));
     if (incarnation > 0 || Object.keys(records).length > 0) {
       journal.observed('world-restored', { incarnation, revisions, removed, damaged, lost, ...fromBackup });
     }

@@ -14,6 +14,8 @@ import { answer } from './questions.ts';
 import type { Reply } from './questions.ts';
 import { reachStreamName } from './reach.ts';
 import type { Reach } from './reach.ts';
+import { settingsGate, settingsStreamName } from './settings.ts';
+import type { SettingsExchange } from './settings.ts';
 import { streamNameOf, versionAskedFor, versionsStreamName } from './versions.ts';
 import { clockStreamName } from './wall-clock.ts';
 
@@ -27,6 +29,7 @@ const questionStreamsMax = 2 * blobsAtOnceMax;
 export interface IncomingStreamsParts {
   readonly node: Libp2p;
   readonly protocols: readonly SpokenProtocol[];
+  readonly settings?: SettingsExchange | undefined;
   readonly limits: TransportLimits;
   readonly blobs: BlobExchange;
   readonly directory: Directory;
@@ -39,7 +42,7 @@ export interface IncomingStreamsParts {
 }
 
 export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
-  const { node, protocols, limits, blobs, directory, reach, punching, wallClock, linkOf } = parts;
+  const { node, protocols, settings, limits, blobs, directory, reach, punching, wallClock, linkOf } = parts;
   type Handler = (stream: Stream, link: Link, connection: Connection) => void | Promise<void>;
   const handle = (streamName: string, maxInboundStreams: number, handler: Handler): Promise<void> =>
     node.handle(
@@ -56,8 +59,19 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
     handle(streamName, questionStreamsMax, (stream, link, connection) =>
       answer(stream, limits.questionTimeoutMs, (question) => replyTo(question, link, connection)));
 
+  const admits = settings && settingsGate(settings, limits.questionTimeoutMs);
   for (const protocol of protocols) {
-    await handle(streamNameOf(protocol), frameStreamsMax, (stream, link, connection) => link.accept(protocol.name, stream, connection));
+    await handle(streamNameOf(protocol), frameStreamsMax, async (stream, link, connection) => {
+      if (admits === undefined || await admits(link.peerId, connection)) link.accept(protocol.name, stream, connection);
+      else stream.abort(new Error('the settings of the peer do not fit'));
+    });
+  }
+  if (settings !== undefined) {
+    await reply(settingsStreamName, async (question, link) => {
+      // A node that is ignored gets no frames, and would not learn the reason otherwise.
+      if (question !== undefined) await settings.accepts(link.peerId, question);
+      return settings.own();
+    });
   }
   await handle(pulseStreamName, frameStreamsMax, (stream, link, connection) => answerPulse(stream, () => link.heard(connection)));
   await handle(blobStreamName, questionStreamsMax, (stream, link, connection) =>

@@ -59,6 +59,10 @@ export class Link {
     this.#allowance = parts.guard.allowanceOf(peer.id);
   }
 
+  get peerId(): KnownPeer['id'] {
+    return this.#peer.id;
+  }
+
   get isUp(): boolean {
     return this.#session?.isEnded === false;
   }

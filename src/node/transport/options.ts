@@ -7,6 +7,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Proxy } from '../proxy/proxy.ts';
 import type { HearReach } from './reach.ts';
 import type { Clock } from '../../kernel/token-bucket.ts';
+import type { SettingsExchange } from './settings.ts';
 import type { WallClock } from './wall-clock.ts';
 import type { MayTalk, Peer, TransportEvents } from './transport.ts';
 
@@ -34,6 +35,7 @@ export interface TransportOptions {
   /** All nodes that may connect to this one, by key; others are rejected. */
   readonly peers: readonly Peer[];
   readonly protocols: readonly SpokenProtocol[];
+  readonly settings?: SettingsExchange | undefined;
   readonly medium: Medium;
   /** Multiaddrs to listen on, such as `/ip4/127.0.0.1/tcp/0` or `/memory/worker-00`. */
   readonly listen: readonly string[];

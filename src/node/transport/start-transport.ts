@@ -70,7 +70,8 @@ class Libp2pTransport implements Transport {
     const linkOf = (connection: Connection): Link | undefined => this.#linkOf(connection);
     const wallClock = options.wallClock?.now ?? Date.now;
     const [blobs, reach] = [this.#blobs, this.#reach];
-    await takeStreams({ node, protocols: options.protocols, limits, blobs, directory, reach, punching, wallClock, linkOf });
+    const { protocols, settings } = options;
+    await takeStreams({ node, protocols, settings, limits, blobs, directory, reach, punching, wallClock, linkOf });
     node.addEventListener('connection:open', ({ detail }) => {
       reach.opened(detail);
       if (reach.isTrial(detail)) return;

@@ -1,10 +1,9 @@
 /** What every way of training observes, so that measures, `at: round N`, progress, reports and the model's file serve them all. */
 import type { BlobRef } from '../../kernel/blobs.ts';
-import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { Value } from '../../kernel/codec.ts';
 import type { RecordCommand } from '../../kernel/contract.ts';
-import { modelFileOf } from '../../ml/models/model-file.ts';
-import type { Model } from '../../ml/models/models.ts';
 import type { Measure, RunOutcome } from '../define.ts';
+import { trainedModelFile, trainedOf } from '../training/provenance.ts';
 
 /** Federated rounds have these too. */
 export const commonRecords = {
@@ -33,7 +32,7 @@ export const learnerOutcome: RunOutcome = {
   roundField: 'round',
   modelField: 'weights',
   isExclusive: true,
-  modelFile: (section, weights) => modelFileOf(section['model'] as ValueMap & Model, weights),
+  modelFile: (section, weights) => trainedModelFile(trainedOf(section), weights),
 };
 
 /** Rounds count from 1. */

@@ -38,15 +38,15 @@ export interface RowForm extends Pick<TableOptions, 'decimal' | 'missing'> {
 
 /** Throws `SectionRefused`. */
 export function rowFormOf(words: Parameters<typeof loadParts>[0], input: Pick<PrepareInput, 'files' | 'gunzip'>): RowForm {
-  const { train, scales } = loadParts(words, input);
+  const { train, scales, encoding } = loadParts(words, input);
   const definition = present(findDataset(words.dataset, ownOptionsOf(words)), `dataset ${words.dataset}`);
   const samples = definition.samples?.(input);
   const indices = Array.from({ length: train.classes }, (_, index) => String(index));
   return {
     empty: selectSamples(train, []), scales, decimal: words.decimal, missing: words.missing,
-    outputs: train.targets === undefined ? [samples?.reading?.label ?? 'label'] : samples!.outputs,
-    classNames: samples === undefined ? [indices, definition.classNames ?? []] : [samples.outputs],
-    features: samples?.reading?.features,
+    outputs: train.targets === undefined ? [samples?.reading?.label ?? 'label'] : encoding!.outputs,
+    classNames: encoding === undefined ? [indices, definition.classNames ?? []] : [encoding.outputs],
+    features: encoding?.columns ?? undefined,
     unused: samples?.reading?.columnsLeftOut.map(({ column }) => column) ?? [],
   };
 }

@@ -53,7 +53,16 @@ export type Exclusion = keyof typeof exclusions;
 
 export const ownerOf = (node: NodeId, { subject, dataProduct }: Person): string => `${node}/${dataProduct}/${subject}`;
 
-export const writeSealedRows = (rows: readonly SealedRows[]): Uint8Array => encode({ format, rows });
+/** By data product, the `Encoding` of its rows as JSON. Built-in data sets and earlier enrolments have none. */
+export type RowEncodings = ReadonlyMap<string, string>;
+
+export const writeSealedRows = (rows: readonly SealedRows[], encodings: RowEncodings = new Map()): Uint8Array =>
+  encode({ format, rows, ...(encodings.size > 0 && { encodings: [...encodings] }) });
+
+export function readRowEncodings(bytes: Uint8Array): RowEncodings {
+  const { encodings } = (decode(bytes) ?? {}) as { readonly encodings?: readonly (readonly [string, string])[] };
+  return new Map(encodings);
+}
 
 /** Undefined for bytes that are damaged or of a later format. */
 export function readSealedRows(bytes: Uint8Array): readonly SealedRows[] | undefined {

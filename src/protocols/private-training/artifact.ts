@@ -1,7 +1,6 @@
 /** The artifact of a private training: which model, which mechanism, and which ε against whom. Version 1 is frozen. */
 import * as Schema from 'effect/Schema';
-import { sha256Pure } from '../../crypto/digest.ts';
-import { toHex } from '../../kernel/bytes.ts';
+import { assert } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { capitalized, counted, printable } from '../../kernel/plain-words.ts';
 import { CountSchema, DigestSchema } from '../define.ts';
@@ -11,8 +10,10 @@ import type { Charge } from '../personal-data/budget.ts';
 import { hasOwnHash, Timestamp, timestampOf, withHash } from '../personal-data/documents.ts';
 import { described } from '../quantities.ts';
 import type { TrainingOptions } from '../training/options.ts';
-import { chargeOf, maySharePersons } from './options.ts';
+import { chargeOf } from './options.ts';
 import type { PrivacyOptions } from './options.ts';
+import { isNoised, termsOf } from './terms.ts';
+import type { PrivateTerms } from './terms.ts';
 
 export const artifactSchemaId = 'urn:orrery:schema:artifact:1';
 
@@ -71,34 +72,43 @@ export function roundsWithinBudget(privacy: PrivacyOptions, persons: number, mos
   return low;
 }
 
-function commonAssumptions({ start, train }: TrainingOptions): string[] {
+export function privateTermsOf(options: PrivateTraining): PrivateTerms {
+  const terms = termsOf(options);
+  assert(isNoised(terms), 'a training with privacy has noise in its terms');
+  return terms;
+}
+
+function commonAssumptions({ origin, hasDataset }: PrivateTerms): string[] {
   return [
     'it is public who is enrolled: ε compares the true rows with rows that contribute nothing',
     'no worker refuses a round for numbers that are not finite, which an aggregator can provoke by a crafted model',
-    ...(train === null ? [] : ["the scenario's data set, which gives the scaling and the test set, is public"]),
-    ...(start === null ? [] : ['the first weights were given, and owe nothing to the protected rows']),
+    ...(hasDataset ? ["the scenario's data set, which gives the scaling and the test set, is public"] : []),
+    ...(origin.firstWeights === 'drawn' ? [] : ['the first weights were given, and owe nothing to the protected rows']),
   ];
 }
 
 /** After so many rounds. The first is the largest, and holds against the aggregators. None is above the budget, where workers stop. */
 export function guaranteesOf(options: PrivateTraining, rounds: number): readonly Guarantee[] {
-  const { privacy, secureAggregation, consent } = options;
-  const { mechanism, samplingRate, delta } = privacy;
+  return guaranteesUnder(privateTermsOf(options), rounds);
+}
+
+function guaranteesUnder(terms: PrivateTerms, rounds: number): readonly Guarantee[] {
+  const { privacy, isEnrolled, sharesPersons } = terms;
+  const { mechanism, samplingRate, delta, colluders } = privacy;
   if (privacy.mock === true) return [];
   const cost = (charge: Charge): number => Math.min(privacy.epsilon, epsilonOfRounds(charge, rounds, delta));
   const epsilon = cost(chargeOf(privacy));
   if (mechanism === 'dp-sgd') {
     const assumes = [
       "all of a person's rows are at one worker, which keeps its batches and noise secret",
-      'the numbers of persons and rows at a worker are public', ...commonAssumptions(options),
+      'the numbers of persons and rows at a worker are public', ...commonAssumptions(terms),
     ];
     return [{ observer: 'everyone', unit: 'person', epsilon, amplified: samplingRate < 1, assumes }];
   }
-  const { colluders } = secureAggregation!;
   const colluding = `the aggregators collude with ${colluders === 0 ? 'no worker' : `at most ${counted(colluders, 'worker')}`}`;
-  const assumes = [colluding, ...commonAssumptions(options)];
+  const assumes = [colluding, ...commonAssumptions(terms)];
   // A person who joins later has a fresh budget, and keeps the worker in the training.
-  const whole = consent?.rows === 'enrolled' ? [...assumes, "all of a worker's persons took part from its first round on"] : assumes;
+  const whole = isEnrolled ? [...assumes, "all of a worker's persons took part from its first round on"] : assumes;
   const ofWorker: Guarantee = { observer: 'aggregators', unit: 'worker', epsilon, amplified: false, assumes: whole };
   const ofPerson: Guarantee = {
     ...ofWorker, unit: 'person', epsilon: cost(chargeOf(privacy, 2)),
@@ -110,7 +120,7 @@ export function guaranteesOf(options: PrivateTraining, rounds: number): readonly
     observer: 'outsider', unit: 'worker', epsilon: Math.min(epsilon, cost({ ...chargeOf(privacy), samplingRate })), amplified: true,
     assumes: [...whole, unseen],
   });
-  return [...(maySharePersons(options) ? [ofPerson] : []), ofWorker, ...(samplingRate < 1 ? [ofOutsider()] : [])];
+  return [...(sharesPersons ? [ofPerson] : []), ofWorker, ...(samplingRate < 1 ? [ofOutsider()] : [])];
 }
 
 export interface FinishedTraining {
@@ -125,27 +135,36 @@ export interface FinishedTraining {
   readonly atUs: number;
 }
 
-function whyNotPrivate({ privacy, consent, resumed }: PrivateTraining, isSimulated: boolean): string[] {
+function whyNotPrivate({ privacy, isEnrolled, origin }: PrivateTerms, isSimulated: boolean): string[] {
   return [
     privacy.mock === true && 'privacy.mock (MOCK_DP=1) adds no noise',
     isSimulated && "a simulated run's noise follows from its seed",
-    consent?.rows !== 'enrolled' && 'the rows were dealt from a data set that every node holds',
-    resumed !== undefined && `the earlier run's ${counted(resumed.round, 'round')} cannot be accounted for`,
+    !isEnrolled && 'the rows were dealt from a data set that every node holds',
+    origin.earlierRounds > 0 && `the earlier run's ${counted(origin.earlierRounds, 'round')} cannot be accounted for`,
+    origin.isPersonal && 'the first weights are of an earlier training on enrolled rows, which is not accounted for',
   ].filter((reason) => reason !== false);
 }
 
 export function artifactOf(options: PrivateTraining, finished: FinishedTraining): Artifact {
+  return artifactUnder(privateTermsOf(options), options.model.name, finished, []);
+}
+
+/** `doubts` are further reasons why the model is not private. */
+export function artifactUnder(
+  terms: PrivateTerms, modelName: string, finished: FinishedTraining, doubts: readonly string[],
+): Artifact {
   const { job, modelDigest, round, charges = 0, isSimulated, atUs } = finished;
-  const { privacy: { mechanism, epsilon: budget, delta, clip, noiseMultiplier, samplingRate, mock }, start, resumed } = options;
-  const rounds = Math.max(round - (resumed?.round ?? 0), charges);
-  const [guarantees, notPrivateBecause] = [guaranteesOf(options, rounds), whyNotPrivate(options, isSimulated)];
+  const { privacy: { mechanism, epsilon: budget, delta, clip, noiseMultiplier, samplingRate, mock }, origin } = terms;
+  const rounds = Math.max(round - origin.earlierRounds, charges);
+  const guarantees = guaranteesUnder(terms, rounds);
+  const notPrivateBecause = [...doubts, ...whyNotPrivate(terms, isSimulated)];
   return withHash({
-    schema: artifactSchemaId, job, model: { name: options.model.name, sha256: modelDigest },
+    schema: artifactSchemaId, job, model: { name: modelName, sha256: modelDigest },
     private: notPrivateBecause.length === 0, notPrivateBecause, mechanism, rounds,
     epsilon: guarantees[0]?.epsilon ?? null, delta, budget, clip, noiseMultiplier: mock === true ? 0 : noiseMultiplier, samplingRate,
     guarantees,
-    firstWeights: resumed !== undefined ? 'resumed' : start === null ? 'drawn' : 'given',
-    seedDigest: start?.blob ?? toHex(sha256Pure(new TextEncoder().encode(String(options.seed)))),
+    firstWeights: origin.firstWeights,
+    seedDigest: origin.seedDigest,
     createdAt: timestampOf(atUs),
   } as const);
 }

@@ -30,6 +30,8 @@ export type Checkpoint = Resumed & {
   readonly workers: Readonly<Record<NodeId, ValueMap>>;
   /** A text form of the settings needed to interpret the states. */
   readonly strategy: string;
+  /** With early stopping, the weights of the best round. */
+  readonly bestModel?: BlobRef;
 };
 
 export interface ReadCheckpoint {
@@ -45,6 +47,7 @@ const Header = Schema.Struct({
   checkpoint: Schema.Struct({
     round: Count, weights: Schema.String, modelBefore: Schema.NullOr(BlobRefSchema), carried: Fields,
     workers: Schema.Record(Schema.String, Fields), strategy: Schema.String,
+    bestModel: Schema.optionalKey(BlobRefSchema),
   }),
   modelBytes: Count,
 });

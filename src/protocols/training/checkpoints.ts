@@ -6,8 +6,9 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import { bytesOfFloats } from '../../ml/floats.ts';
 import { firstWeights } from '../../ml/models/first-weights.ts';
-import { modelFileOf } from '../../ml/models/model-file.ts';
 import type { BlobsByName, CheckpointDefinition, CheckpointWatch, StoredCheckpoint } from '../checkpoints.ts';
+import { federatedModelFile } from '../private-training/terms.ts';
+import type { Carried } from '../round-commit/carried.ts';
 import { blobsIn, writeCheckpoint } from './checkpoint-file.ts';
 import type { TrainingOptions } from './options.ts';
 import { strategyWordsOf } from './resume.ts';
@@ -27,6 +28,10 @@ function withoutLostResidual(state: ValueMap, named: BlobsByName): ValueMap {
   return blobsIn(residual).every(({ blob }) => named(blob) !== undefined) ? state : rest;
 }
 
+/** Whether the data of `round-closed` are those of the best round so far, as early stopping judges it. */
+export const isBestRound = ({ round, carried }: ValueMap): boolean =>
+  carried !== undefined && (carried as Carried).best?.round === round;
+
 class TrainingCheckpoints implements CheckpointWatch {
   readonly #options: TrainingOptions;
   readonly #named: BlobsByName;
@@ -37,6 +42,7 @@ class TrainingCheckpoints implements CheckpointWatch {
   readonly #taken = new Map<NodeId, number>();
   #closed: ClosedRound | undefined;
   #before: ClosedRound | undefined;
+  #best: ClosedRound | undefined;
 
   constructor(section: ValueMap, named: BlobsByName) {
     this.#options = section as unknown as TrainingOptions;
@@ -45,6 +51,8 @@ class TrainingCheckpoints implements CheckpointWatch {
     if (resumed === undefined || start === null) return;
     const { round, carried, modelBefore } = resumed;
     this.#closed = this.#holdRound(round, carried, start.blob);
+    const best = isBestRound(resumed) ? start : this.#options.modelProvenance?.bestModel;
+    if (best !== undefined) this.#best = this.#holdRound(round, {}, best.blob);
     if (modelBefore !== null) this.#before = this.#holdRound(round - 1, {}, modelBefore.blob);
     for (const [worker, kept] of Object.entries(section['resumedWorkers'] ?? {})) this.#workers.set(worker, this.#hold(round, kept));
   }
@@ -89,6 +97,7 @@ class TrainingCheckpoints implements CheckpointWatch {
     if (kind !== 'round-closed' || !honest || !isAhead || typeof weights !== 'string') return false;
     this.#before = this.#closed?.round === round - 1 ? this.#closed : undefined;
     this.#closed = this.#holdRound(round, data['carried'], weights);
+    if (isBestRound(data)) this.#best = this.#holdRound(round, {}, weights);
     for (const [worker, held] of this.#ahead) {
       if (held.round <= round && this.#ahead.delete(worker)) this.#settle(worker, held);
     }
@@ -101,7 +110,8 @@ class TrainingCheckpoints implements CheckpointWatch {
     const { round, weights, value: carried } = this.#closed;
     const { aggregate, resumed } = this.#options;
     if (round === 1 && resumed === undefined && aggregate.name !== 'mean') this.#before ??= this.#beginning();
-    const held = new Map([this.#before, this.#closed, ...this.#workers.values()].flatMap((one) => one?.blobs ?? []));
+    const states = [this.#best, this.#before, this.#closed, ...this.#workers.values()];
+    const held = new Map(states.flatMap((state) => state?.blobs ?? []));
     // The blobs of a live run come from the disks of its nodes, after all observations.
     const named: BlobsByName = (name) => held.get(name) ?? this.#named(name);
     const model = named(weights);
@@ -109,10 +119,12 @@ class TrainingCheckpoints implements CheckpointWatch {
     const before = this.#before?.weights;
     const modelBefore = before === undefined || named(before) === undefined ? null : { blob: before, bytes: model.length };
     const workers = Object.fromEntries(Array.from(this.#workers, ([worker, { value }]) => [worker, withoutLostResidual(value, named)]));
-    const modelFile = modelFileOf(this.#options.model, model);
+    const modelFile = federatedModelFile(this.#options, model);
     const checkpoint = { round, weights, modelBefore, carried, workers, strategy: strategyWordsOf(this.#options) };
-    const pieces = writeCheckpoint(checkpoint, modelFile, named);
-    return pieces === undefined ? undefined : { round, pieces, modelFile };
+    const best = this.#best && 'best' in carried ? named(this.#best.weights) : undefined;
+    const bestModel = best && { bestModel: { blob: this.#best!.weights, bytes: best.length } };
+    const pieces = writeCheckpoint({ ...checkpoint, ...bestModel }, modelFile, named);
+    return pieces && { round, pieces, modelFile, ...(best && { bestModelFile: federatedModelFile(this.#options, best) }) };
   }
 }
 

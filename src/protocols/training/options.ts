@@ -14,6 +14,7 @@ import type { AggregationRule } from '../../ml/rules/aggregation-rule.ts';
 import { compressionWords } from '../compression-options.ts';
 import { SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
+import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import { isPrivate, preparePrivate, privateAdvice, privateWords, sumsSecurely, whyUndeployable } from '../private-training/options.ts';
 import type { PrivateOptions } from '../private-training/options.ts';
 import { DurationUs, DurationUsOrOff, Off, Share, withDefault } from '../quantities.ts';
@@ -160,15 +161,17 @@ export const trainingSection: SectionDefinition = {
   },
   topLevel: { strategies: StrategyFiles },
   modules: (section) => [modelModules, strategyModules, aggregationModules].flatMap((modulesOf) => modulesOf(section as unknown as Words)),
-  notesOnFiles: (section, input) => [...notesOnData(section as unknown as Words, input), ...notesOnResume(section, input)],
+  notesOnFiles: (section, input) =>
+    [notesOnData, notesOnResume, notesOnDelta].flatMap((notesOf) => notesOf(section as unknown as Words, input)),
   program: (section) => trainerProgram(section as unknown as Words),
   prepare: (section, input) => withResumed(prepareTraining(section, input), input),
   idleKeys: idleTrainingKeys,
   advise: (section, counts) => {
     const words = section as unknown as Words;
     const perRound = workersPerRound(words, counts['worker'] ?? 0);
+    const ofPrivacy = [...privateAdvice(words), ...deltaAdvice(words, counts['worker'] ?? 0)];
     const ofRule = [...aggregationAdvice(words, perRound), ...weighingAdvice(words)];
-    return [...learningAdvice(words), ...partitionAdvice(words), ...strategyAdvice(words), ...ofRule, ...privateAdvice(words)];
+    return [...learningAdvice(words), ...partitionAdvice(words), ...strategyAdvice(words), ...ofRule, ...ofPrivacy];
   },
   switches: { MOCK_DP: ['privacy', 'mock'] },
   whyNotAccelerated: ({ privacy }) =>

@@ -1,10 +1,10 @@
 /** The training protocol: aggregators, their workers, and the clients that want a model. */
-import { modelFileOf } from '../../ml/models/model-file.ts';
-import type { Model } from '../../ml/models/models.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
 import { defineProtocol } from '../define.ts';
 import { commonRecords, learnerMeasures } from '../learner/observations.ts';
 import { trainingArtifact } from '../private-training/artifact.ts';
-import { trainingCheckpoints } from './checkpoints.ts';
+import { federatedModelFile } from '../private-training/terms.ts';
+import { isBestRound, trainingCheckpoints } from './checkpoints.ts';
 import {
   closedWithoutFullAttendance,
   committedRoundsOnlyGrow,
@@ -20,6 +20,7 @@ import {
 } from './invariants.ts';
 import { trainingMessages } from './messages.ts';
 import { trainingSection } from './options.ts';
+import type { TrainingOptions } from './options.ts';
 
 export const trainingProtocol = defineProtocol({
   name: 'training',
@@ -81,6 +82,7 @@ export const trainingProtocol = defineProtocol({
     checkpoints: trainingCheckpoints,
     artifact: trainingArtifact,
     stopped: { kind: 'training-stopped', words: stoppedWords },
-    modelFile: (section, weights) => modelFileOf(section['model'] as unknown as Model, weights),
+    modelFile: (section, weights) => federatedModelFile(section as ValueMap & TrainingOptions, weights),
+    isBest: isBestRound,
   },
 });

@@ -10,12 +10,12 @@ import { printable } from '../../kernel/plain-words.ts';
 import { bytesOfFloats } from '../../ml/floats.ts';
 import { parametersOfFile } from '../../ml/models/model-file.ts';
 import { SafetensorsRefused } from '../../ml/models/safetensors-reader.ts';
-import { checkpointFile } from '../checkpoints.ts';
 import { SectionRefused } from '../define.ts';
 import type { PrepareInput } from '../define.ts';
 import { readCheckpoint } from './checkpoint-file.ts';
 import type { Checkpoint } from './checkpoint-file.ts';
 import type { TrainingOptions } from './options.ts';
+import { namesIn, withMisfit } from './provenance.ts';
 import type { Resumed } from './resumed.ts';
 
 const folderForm = 'the folder of a run, under the folder of the scenario or of the data (orrery run --resume takes any folder)';
@@ -30,11 +30,6 @@ export const resumeWords = {
 
 type Words = { readonly resume?: string };
 type Continuation = { readonly start: BlobRef; readonly resumed: Resumed; readonly resumedWorkers?: Checkpoint['workers'] };
-
-function namesIn(folder: string): { readonly checkpoint: string; readonly model: string; readonly measures: string } {
-  const under = (name: string): string => [...folder.split('/').filter((part) => part !== '' && part !== '.'), name].join('/');
-  return { checkpoint: under(checkpointFile), model: under('model.safetensors'), measures: under('measures.csv') };
-}
 
 /** The files to resume from; each may be missing. */
 export const resumeFiles = ({ resume }: Words): readonly string[] => (resume === undefined ? [] : Object.values(namesIn(resume)));
@@ -72,7 +67,7 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
   const instead = 'training.start takes the model.safetensors of that run alone';
   const read = readCheckpoint(input.files.get(name)!);
   if (typeof read === 'string') refuse(`${name} ${read}; ${instead}`);
-  const { round, weights, modelBefore, carried, strategy } = read.checkpoint;
+  const { round, weights, modelBefore, carried, strategy, bestModel } = read.checkpoint;
   const takesResiduals = options.compression?.errorFeedback && options.privacy === undefined;
   const workers = takesResiduals ? read.checkpoint.workers : withoutResiduals(read.checkpoint.workers);
   const start = weightsOf(name, read.modelFile, options, input);
@@ -88,7 +83,8 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
   // Without a selection, live members refuse a blob as large as this history.
   const { history: _, ...withoutHistory } = carried;
   const resumed = { round, modelBefore, carried: options.selection?.by === 'oort' ? carried : withoutHistory };
-  return { start, resumed, ...(hasWorkers ? { resumedWorkers: workers } : {}) };
+  const best = bestModel?.bytes === start.bytes && { modelProvenance: { ...options.modelProvenance, bestModel } };
+  return { start, resumed, ...best, ...(hasWorkers ? { resumedWorkers: workers } : {}) };
 }
 
 /** A training without error feedback has no use for them. A private one must not send them: they may have no noise. */
@@ -113,11 +109,11 @@ function fromModel(folder: string, options: TrainingOptions, input: PrepareInput
   return { start: weightsOf(names.model, model, options, input), resumed: { round, modelBefore: null, carried: {} } };
 }
 
-function weightsOf(name: string, file: Uint8Array, { model }: TrainingOptions, { write }: PrepareInput): BlobRef {
+function weightsOf(name: string, file: Uint8Array, options: TrainingOptions, { write }: PrepareInput): BlobRef {
   try {
-    return write(bytesOfFloats(parametersOfFile(model, file)));
+    return write(bytesOfFloats(parametersOfFile(options.model, file)));
   } catch (error) {
-    if (error instanceof SafetensorsRefused) refuse(`${name} does not hold the scenario's model: ${error.message}`);
-    throw error;
+    if (!(error instanceof SafetensorsRefused)) throw error;
+    return refuse(`${name} does not hold the scenario's model: ${withMisfit(error.message, options.modelProvenance)}`);
   }
 }

@@ -9,7 +9,8 @@ import type { StoredCheckpoint } from '../../protocols/checkpoints.ts';
 import { runFiles } from './place.ts';
 
 /** Replaces the newest checkpoint. One that `stays` also gets a folder of its round, with the model. Throws `FolderRefused`. */
-export function writeCheckpointFiles(run: string, { round, pieces, modelFile }: StoredCheckpoint, stays: boolean): void {
+export function writeCheckpointFiles(run: string, checkpoint: StoredCheckpoint, stays: boolean): void {
+  const { round, pieces, modelFile, bestModelFile } = checkpoint;
   const all = join(run, checkpointsFolder);
   const [ofRound, next] = [join(all, String(round)), join(all, 'next')];
   orRefuse('write', all, () => {
@@ -18,6 +19,7 @@ export function writeCheckpointFiles(run: string, { round, pieces, modelFile }: 
       writePieces(next, pieces);
       renameSync(next, join(folder, checkpointFile));
     }
+    if (bestModelFile !== undefined) replaceFile(join(run, runFiles.bestModel), bestModelFile);
     if (stays) replaceFile(join(ofRound, runFiles.model), modelFile);
     else if (readdirSync(all).length === 0) rmdirSync(all);
   });

@@ -29,6 +29,8 @@ export const runFiles = Object.freeze({
   scenario: 'scenario.resolved.yaml',
   verdict: 'verdict.json',
   model: 'model.safetensors',
+  /** With early stopping, the model of the best round. */
+  bestModel: 'best-model.safetensors',
   /** What the protocol states about the model, such as its privacy. */
   artifact: 'artifact.json',
   journal: 'journal.jsonl',

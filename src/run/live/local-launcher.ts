@@ -10,6 +10,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 import { NodeFolderRefused } from '../../node/storage/refused.ts';
 import type { NodeOrder, NodeReport, Standing } from '../../node/host/orders.ts';
+import { keepingBestModel } from '../../service/best-model.ts';
 import { beginLife } from '../../service/life.ts';
 import type { Life, LifeOptions } from '../../service/life.ts';
 import { castOf } from '../../service/live-network.ts';
@@ -55,11 +56,13 @@ export class LocalLauncher implements Launcher {
       ? (blobs: BlobStore) => this.#accelerator.beside(exact(blobs), blobs, (placement) => hear(id, { kind: 'trained', placement }))
       : exact;
     let started: NodeReport | undefined;
+    const specification = present(this.#cast.get(id), `the node ${id}`);
     const life = await beginLife(network, {
-      specification: present(this.#cast.get(id), `the node ${id}`),
+      specification,
       folder: join(folder, id),
       keeping: { secret: present(secrets.get(id), `the key of ${id}`) },
       runnerFor, standing, ...this.#options.journaling,
+      ...keepingBestModel(specification.role, () => this.#lives.get(id), this.#options.journaling?.watcher),
       report: (report) => {
         if (report.kind === 'started') started = report;
         else hear(id, report.kind === 'ended' ? this.#ended(id, report) : report);

@@ -1,7 +1,7 @@
 /** `orrery backup` and `orrery restore` on the folders of nodes, with everything that they refuse. */
 import { chmodSync, cpSync, existsSync, globSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
 import { describeBackup, nodesOfBackup, readBackedUp } from '../../../src/node/storage/backup.ts';
 import { copyStorage, fillFolder } from '../../../src/node/storage/node-copy.ts';
@@ -65,6 +65,23 @@ it('a backup is private and holds no person, and a restored member has its key a
   expect(await run('backup', '--verify', 'monday')).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('chmod 700') });
 });
 
+it('an encrypted backup shows no content, and is restored only with its passphrase', async () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv('ORRERY_BACKUP_PASSPHRASE', 'correct horse battery');
+  const { backup, dataOf, run, lose, shard } = await backedUpNetwork();
+  const files = globSync(['*.*', 'blobs/*'], { cwd: backup });
+  const content = files.map((name) => name + readFileSync(join(backup, name), 'latin1')).join();
+  for (const secret of ['the rows of a shard', 'vote-odd', shard.blob, 'horse']) expect(content).not.toContain(secret);
+  lose('worker-00');
+  const restore = () => run('restore', 'monday', '.', '--node', 'worker-00');
+  expect(await restore()).toMatchObject({ exitCode: 0 });
+  expect([...copyStorage(dataOf('worker-00')).blobs.get(shard.blob)!]).toEqual([...rows]);
+  vi.stubEnv('ORRERY_BACKUP_PASSPHRASE', '');
+  expect(await restore()).toEqual(refusal('is encrypted: set ORRERY_BACKUP_KEY_FILE'));
+  vi.stubEnv('ORRERY_VAULT_PASSPHRASE', 'another horse battery');
+  expect(await restore()).toEqual(refusal('does not open with ORRERY_VAULT_PASSPHRASE'));
+});
+
 describe('restore refuses', () => {
   it('a backup in which any file is changed, cut short or missing, and one of a later format', async () => {
     const { backup, dataOf, run, lose } = await backedUpNetwork();
@@ -79,8 +96,8 @@ describe('restore refuses', () => {
       }
     }
     lose('worker-00');
-    writeFileSync(join(backup, 'backup.json'), '{ "format": 2 }');
-    expect(await run('restore', 'monday', '.', '--node', 'worker-00')).toEqual(refusal('has format 2, and this Orrery reads format 1'));
+    writeFileSync(join(backup, 'backup.json'), '{ "format": 3 }');
+    expect(await run('restore', 'monday', '.', '--node', 'worker-00')).toEqual(refusal('has format 3, and this Orrery reads formats 1'));
     expect(existsSync(dataOf('worker-00'))).toBe(false);
   });
 

@@ -1,0 +1,195 @@
+/** What the inputs and outputs of a model mean: columns, categories, classes and scaling. Model files carry it as JSON. */
+import * as Schema from 'effect/Schema';
+import type { DatasetSplit, Scale } from './dataset.ts';
+import type { OwnOptions } from './own-options.ts';
+import { fewOf } from './own-samples.ts';
+import type { OwnSamples } from './own-samples.ts';
+import type { FeatureReading } from './table/reading.ts';
+import { quoted } from './table/values.ts';
+
+const Names = Schema.Array(Schema.String);
+/** One pair for each value, for each channel, or for all values. Null where the values are raw. */
+const Scaling = Schema.NullOr(Schema.Struct({
+  means: Schema.Array(Schema.Finite), deviations: Schema.Array(Schema.Finite),
+}));
+const Column = Schema.Struct({
+  column: Schema.String, kind: Schema.Literals(['number', 'two texts', 'texts']), texts: Names,
+});
+
+const Encoding = Schema.Struct({
+  kind: Schema.Literals(['columns', 'planes', 'pixels', 'tokens']),
+  shape: Schema.Tuple([Schema.Int, Schema.Int, Schema.Int]),
+  /** Null where the data are no table. */
+  columns: Schema.NullOr(Schema.Array(Column)),
+  label: Schema.NullOr(Schema.String),
+  predicts: Schema.Literals(['classes', 'numbers']),
+  outputs: Names,
+  features: Scaling,
+  targets: Scaling,
+});
+
+export type Encoding = typeof Encoding.Type;
+export type Scaling = typeof Scaling.Type;
+
+/** How many inputs a column takes. */
+export const slotsOf = ({ kind, texts }: FeatureReading): number => (kind === 'texts' ? texts.length : 1);
+export const inputsOf = ({ shape: [channels, height, width] }: Encoding): number => channels * height * width;
+export const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
+const namesOf = (columns: readonly FeatureReading[]): string[] => columns.map(({ column }) => column);
+
+/** The columns by name, each with the place of its first input. */
+export function placedColumns(columns: readonly FeatureReading[]): Map<string, FeatureReading & { slot: number }> {
+  let next = 0;
+  return new Map(columns.map((column) => {
+    const slot = next;
+    next += slotsOf(column);
+    return [column.column, { ...column, slot }];
+  }));
+}
+
+function scalingOf(scale: Scale | undefined, stride: number = 1): Scaling {
+  const thinned = (values: Float64Array): number[] => [...values].filter((_, at) => at % stride === 0);
+  return scale === undefined ? null : { means: thinned(scale.means), deviations: thinned(scale.deviations) };
+}
+
+export function encodingOf(samples: OwnSamples, { scales }: DatasetSplit, options: OwnOptions): Encoding {
+  const { kind, shape: { channels, height, width }, reading, outputs, readTargets } = samples;
+  return {
+    kind, shape: [channels, height, width], columns: reading?.features ?? null, label: reading?.label ?? null,
+    predicts: readTargets === undefined ? 'classes' : 'numbers', outputs,
+    features: options.features === 'raw' ? null : scalingOf(scales?.features, kind === 'planes' ? height * width : 1),
+    targets: scalingOf(scales?.targets),
+  };
+}
+
+/** The value of a JSON text; undefined if there is none. */
+export function parseJson(text: string | undefined): unknown {
+  try {
+    return JSON.parse(text ?? '');
+  } catch {
+    return undefined;
+  }
+}
+
+/** Undefined for a text that is missing, damaged or contradicts itself. */
+export function parseEncoding(text: string | undefined): Encoding | undefined {
+  const value = parseJson(text);
+  if (!Schema.is(Encoding)(value)) return undefined;
+  const { kind, shape: [channels], columns, outputs, features, targets } = value;
+  const inputs = inputsOf(value);
+  const hasPairs = (scaling: Scaling, count: number): boolean =>
+    scaling === null || (scaling.means.length === count && scaling.deviations.length === count);
+  const pairs = { columns: inputs, tokens: inputs, planes: channels, pixels: 1 }[kind];
+  const slots = columns?.reduce((sum, column) => sum + slotsOf(column), 0) ?? inputs;
+  return slots === inputs && hasPairs(features, pairs) && hasPairs(targets, outputs.length) ? value : undefined;
+}
+
+function lacking(names: readonly string[], among: readonly string[]): string[] {
+  const known = new Set(among);
+  return names.filter((name) => !known.has(name));
+}
+
+/** Why data cannot be matched by name to a model's encoding; undefined if they can. */
+export function whyUnmatched(data: Encoding, model: Encoding): string | undefined {
+  if (data.predicts !== model.predicts) return `the model predicts ${model.predicts}, and the data have ${data.predicts}`;
+  const unknown = lacking(data.outputs, model.outputs);
+  if (unknown.length > 0 || (data.predicts === 'numbers' && data.outputs.length < model.outputs.length)) {
+    const found = fewOf([...new Set([...unknown, ...data.outputs])]);
+    return `the model's ${model.predicts} are ${fewOf(model.outputs)}, and those of the data ${found}`;
+  }
+  if (data.columns !== null && model.columns !== null && data.kind === model.kind) {
+    return whyColumnsUnmatched(data.columns, model.columns);
+  }
+  const [wanted, found] = [model, data].map(({ shape, kind, columns }) =>
+    `${shape.join(' × ')} ${columns === null ? '' : 'named '}${kind === 'planes' ? 'numbers' : kind}`);
+  return wanted === found ? undefined : `the model's features are ${wanted}, and those of the data ${found}`;
+}
+
+function whyColumnsUnmatched(data: readonly FeatureReading[], model: readonly FeatureReading[]): string | undefined {
+  const missing = lacking(namesOf(model), namesOf(data));
+  if (missing.length > 0) return `the data lack, or leave out, the model's columns ${fewOf(missing)}`;
+  const found = placedColumns(data);
+  if (found.size < data.length && !isSame(data, model)) return 'several columns have the same name';
+  for (const { column, kind, texts } of found.size < data.length ? [] : model) {
+    const own = found.get(column)!;
+    if ((own.kind === 'number') !== (kind === 'number')) {
+      return `the model takes ${kind === 'number' ? 'numbers' : 'categories'} in column ${quoted(column)}`;
+    }
+    const unknown = lacking(own.texts, texts);
+    if (unknown.length > 0) return `the model has no categories ${fewOf(unknown)} in column ${quoted(column)}`;
+  }
+  return undefined;
+}
+
+/** The model's names, where the data's new names take the places of those that are gone. */
+function withNewNames(data: readonly string[], model: readonly string[], what: string, notes: string[]): string[] {
+  const [added, gone] = [lacking(data, model), lacking(model, data)];
+  if (added.length === 0 || added.length > gone.length) return [...model];
+  const successors = new Map(added.map((name, at) => [gone[at]!, name]));
+  const replaced = fewOf([...successors.keys()]);
+  notes.push(`The ${what} ${fewOf(added)} are new to it, and start from its weights for ${replaced}.`);
+  return model.map((name) => successors.get(name) ?? name);
+}
+
+function fittedColumns(data: readonly FeatureReading[], model: readonly FeatureReading[], notes: string[]): FeatureReading[] {
+  const names = withNewNames(namesOf(data), namesOf(model), 'columns', notes);
+  const surplus = lacking(namesOf(data), names);
+  if (surplus.length > 0) notes.push(`Columns that it has no weights for are left out: ${fewOf(surplus)}.`);
+  const found = placedColumns(data);
+  return model.map(({ kind, texts }, at) => {
+    const column = names[at]!;
+    const what = `categories of column ${quoted(column)} named`;
+    return { column, kind, texts: withNewNames(found.get(column)?.texts ?? [], texts, what, notes) };
+  });
+}
+
+/** A name for each pair of a scaling. */
+function scaledNames(encoding: Encoding, part: 'features' | 'targets'): readonly string[] {
+  if (part === 'targets') return encoding.outputs;
+  if (encoding.columns === null) return encoding.features?.means.map((_, at) => String(at)) ?? [];
+  return encoding.columns.flatMap(({ column, kind, texts }) =>
+    (kind === 'texts' ? texts : [texts[1]]).map((text) => JSON.stringify([column, text])));
+}
+
+/** The model's scaling, but the data's own for values that are new to the model, or were constant in its data. */
+function fittedScaling(data: Encoding, model: Encoding, fitted: Encoding, part: 'features' | 'targets'): Scaling {
+  const [own, earlier] = [data[part], model[part]];
+  if (own === null) return null;
+  const places = new Map(scaledNames(data, part).map((name, at) => [name, at]));
+  const earlierNames = scaledNames(model, part);
+  const pairs = scaledNames(fitted, part).map((name, at): readonly [number, number] => {
+    const place = places.get(name);
+    const isKept = earlierNames[at] === name && earlier?.deviations[at] !== 0;
+    if (earlier !== null && (isKept || place === undefined)) return [earlier.means[at]!, earlier.deviations[at]!];
+    return place === undefined ? [0, 1] : [own.means[place]!, own.deviations[place]!];
+  });
+  return { means: pairs.map(([mean]) => mean), deviations: pairs.map(([, deviation]) => deviation) };
+}
+
+export interface Fit {
+  readonly encoding: Encoding;
+  /** What differs, in sentences that call the model "it". */
+  readonly notes: readonly string[];
+}
+
+/** The encoding in which data continue the training of a model, or why there is none. */
+export function fitTo(data: Encoding, model: Encoding): Fit | string {
+  if (isSame(data, model)) return { encoding: data, notes: [] };
+  const notes: string[] = [];
+  const columns = model.columns && fittedColumns(data.columns ?? [], model.columns, notes);
+  const outputs = withNewNames(data.outputs, model.outputs, model.predicts, notes);
+  const named = { ...model, columns, label: data.label, outputs, features: data.features };
+  const why = whyUnmatched(data, named);
+  if (why !== undefined) return why;
+  if (data.predicts === 'classes' && data.label !== model.label) {
+    notes.push(`It learned the column ${quoted(model.label ?? '')}, and now learns ${quoted(data.label ?? '')}.`);
+  }
+  const scaled = (part: 'features' | 'targets'): Scaling => {
+    const [before, now] = [model, data].map((encoding) => (encoding[part] === null ? 'raw' : 'standardised'));
+    if (before !== now) notes.push(`Its ${part} were ${before}, and are now ${now}: its weights do not fit them.`);
+    return fittedScaling(data, model, named, part);
+  };
+  const encoding = { ...named, features: scaled('features'), targets: scaled('targets') };
+  if (!isSame(encoding, data)) notes.unshift('The data are matched by name to its features and classes, and take its scaling.');
+  return { encoding, notes };
+}

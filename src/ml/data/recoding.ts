@@ -1,0 +1,73 @@
+/** Converts a data set from one encoding to another. `whyUnmatched` must have found no reason against it. */
+import { DatasetRefused } from './dataset.ts';
+import type { Dataset, DatasetSplit, Scale } from './dataset.ts';
+import { inputsOf, isSame, placedColumns } from './encoding.ts';
+import type { Encoding, Scaling } from './encoding.ts';
+
+/** Where a value comes from: that of `slot`, or one minus it. Null stands for a category that no row has. */
+type Source = { readonly slot: number; readonly isInverted?: boolean } | null;
+
+/** One pair for each of so many values. */
+function scaleOf(scaling: Scaling, length: number): Scale {
+  const spread = (values: readonly number[]): Float64Array =>
+    Float64Array.from({ length }, (_, at) => values[Math.floor((at * values.length) / length)]!);
+  return { means: spread(scaling?.means ?? [0]), deviations: spread(scaling?.deviations ?? [1]) };
+}
+
+export function scalesOf(encoding: Encoding): NonNullable<DatasetSplit['scales']> {
+  const { kind, features, targets, outputs } = encoding;
+  return {
+    features: features === null ? undefined : scaleOf(features, kind === 'pixels' ? 1 : inputsOf(encoding)),
+    targets: targets === null ? undefined : scaleOf(targets, outputs.length),
+  };
+}
+
+function sourcesOf(from: Encoding, to: Encoding): Source[] {
+  if (from.columns === null || to.columns === null || isSame(from.columns, to.columns)) {
+    return Array.from({ length: inputsOf(to) }, (_, slot) => ({ slot }));
+  }
+  const found = placedColumns(from.columns);
+  return to.columns.flatMap(({ column, kind, texts }): Source[] => {
+    const source = found.get(column)!;
+    if (kind === 'number') return [{ slot: source.slot }];
+    return (kind === 'texts' ? texts : [texts[1]!]).map((text) => {
+      const place = source.texts.indexOf(text);
+      if (place < 0) return null;
+      return source.kind === 'texts' ? { slot: source.slot + place } : { slot: source.slot, isInverted: place === 0 };
+    });
+  });
+}
+
+function converted(values: Float32Array, width: number, sources: readonly Source[], from: Scaling, to: Scaling): Float32Array {
+  const [before, after, rows] = [scaleOf(from, width), scaleOf(to, sources.length), values.length / width];
+  const result = new Float32Array(rows * sources.length);
+  for (const [at, source] of sources.entries()) {
+    if (after.deviations[at] === 0) continue;
+    const slot = source?.slot ?? 0;
+    let [mean, deviation] = source === null ? [0, 0] : [before.means[slot]!, before.deviations[slot]!];
+    if (source?.isInverted === true) [mean, deviation] = [1 - mean, -deviation];
+    // Under equal scaling these are 1 and 0, so the values keep their bits.
+    const [factor, offset] = [deviation / after.deviations[at]!, (mean - after.means[at]!) / after.deviations[at]!];
+    for (let row = 0; row < rows; row += 1) {
+      result[row * sources.length + at] = values[row * width + slot]! * factor + offset;
+    }
+  }
+  if (result.every(Number.isFinite)) return result;
+  throw new DatasetRefused('the data', "their numbers are too large for the model's scaling: give them in its units");
+}
+
+/** Throws `DatasetRefused`. */
+export function recoded(data: Dataset, from: Encoding, to: Encoding): Dataset {
+  if (isSame(from, to)) return data;
+  const classOf = from.outputs.map((name) => to.outputs.indexOf(name));
+  const targetSources = to.outputs.map((name) => ({ slot: from.outputs.indexOf(name) }));
+  const outputs = data.targets === undefined
+    ? { classes: to.outputs.length, labels: data.labels.map((label) => classOf[label]!) }
+    : { targets: converted(data.targets, data.classes, targetSources, from.targets, to.targets) };
+  if ('pixels' in data) {
+    const { means: [mean = 0], deviations: [deviation = 255] } = to.features ?? { means: [], deviations: [] };
+    return { ...data, ...outputs, mean: mean / 255, deviation: deviation / 255 };
+  }
+  const values = converted(data.values, inputsOf(from), sourcesOf(from, to), from.features, to.features);
+  return { ...data, ...outputs, width: to.shape[2], values };
+}
