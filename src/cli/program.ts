@@ -13,6 +13,7 @@ import { examples } from './examples.ts';
 import { addExport } from './export-command.ts';
 import { addHunt } from './hunt-command.ts';
 import { addHuntWorker } from './hunt-worker-command.ts';
+import { warnOfIdleFlags } from './idle-flags.ts';
 import { addInit } from './init-command.ts';
 import { addList } from './list-command.ts';
 import { addNode } from './node-command.ts';
@@ -96,7 +97,8 @@ export function createProgram(surroundings: Surroundings, end: (exitCode: number
       ['search 200 seeds of the scenario in this folder for failures', 'orrery hunt --seeds 1..200'],
     ))
     .helpCommand(false)
-    .helpOption('--help', 'show this help');
+    .helpOption('--help', 'show this help')
+    .hook('preAction', (_, verb) => warnOfIdleFlags(verb, surroundings.terminal));
   addInit(program, surroundings, end);
   addRun(program, surroundings, end);
   addList(program, surroundings, end);
