@@ -13,7 +13,8 @@ const lowercase: Normalizer = (text) => text.replaceAll('Σ', 'σ').toLowerCase(
 
 const ideographs =
   /[\u3400-\u4DBF\u4E00-\u9FFF\uF900-\uFAFF\u{20000}-\u{2A6DF}\u{2A700}-\u{2B81F}\u{2B920}-\u{2CEAF}\u{2F800}-\u{2FA1F}]/gu;
-const BertOptions = Schema.Struct({ clean_text: Flag, handle_chinese_chars: Flag, strip_accents: Flag, lowercase: Flag });
+const BertOptions =
+  Schema.Struct({ clean_text: Flag, handle_chinese_chars: Flag, strip_accents: Flag, lowercase: Flag });
 
 function bert(options: typeof BertOptions.Type): Normalizer {
   return (given) => {

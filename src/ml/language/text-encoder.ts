@@ -24,7 +24,8 @@ export interface SubwordModel {
 }
 
 const AddedToken = Schema.Struct({
-  id: Schema.Int, content: Schema.String, single_word: Flag, lstrip: Flag, rstrip: Flag, normalized: Flag, special: Flag,
+  id: Schema.Int, content: Schema.String,
+  single_word: Flag, lstrip: Flag, rstrip: Flag, normalized: Flag, special: Flag,
 });
 type AddedToken = typeof AddedToken.Type;
 
@@ -66,7 +67,8 @@ const beginsWithWord = new RegExp(`^[${wordCharacters}]`, 'u');
 /** Finds added tokens, the longest at each place, and leaves the text between them to `encodeRest`. */
 function aroundAddedTokens(added: readonly AddedToken[], encodeRest: PieceEncoder): PieceEncoder {
   const byText = new Map(added.filter(({ content }) => content !== '').map((token) => [token.content, token]));
-  const choices = [...byText.keys()].sort((a, b) => b.length - a.length).map((text) => regExpOf({ String: text }).source);
+  const choices = [...byText.keys()].sort((a, b) => b.length - a.length)
+    .map((text) => regExpOf({ String: text }).source);
   const pattern = new RegExp(choices.join('|') || '(?!)', 'gu');
   return ({ text, isFirst }) => {
     const parts: number[][] = [];
@@ -98,7 +100,8 @@ function subwordEncoder(options: typeof ModelOptions.Type, model: SubwordModel):
   }
   const ids = model.tokens_to_ids;
   const unknown = (unknownText ? ids.get(unknownText) : model.unk_token_id) ?? Number.NaN;
-  const idOfByte = (byte: number): number | undefined => ids.get(`<0x${byte.toString(16).toUpperCase().padStart(2, '0')}>`);
+  const idOfByte = (byte: number): number | undefined =>
+    ids.get(`<0x${byte.toString(16).toUpperCase().padStart(2, '0')}>`);
   const fallBack = (text: string): number[] => {
     const bytes = Array.from(utf8Of(text), idOfByte);
     return options.byte_fallback && bytes.every((id) => id !== undefined) ? bytes : [unknown];

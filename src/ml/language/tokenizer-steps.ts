@@ -1,18 +1,24 @@
 /** What the steps of a tokenizer.json share: their options and their patterns. */
-import { ReplaceNormalizer } from '@huggingface/tokenizers';
+import { ReplaceNormalizer as LibraryReplace } from '@huggingface/tokenizers';
 import * as Schema from 'effect/Schema';
 import { printable, truncated } from '../../kernel/plain-words.ts';
 import { decodeJson, maybe } from './json-files.ts';
 import { refuse } from './refused.ts';
 
+// TypeScript does not resolve the library's own declaration of this class.
+declare module '@huggingface/tokenizers' {
+  export const ReplaceNormalizer: new (options: { pattern: object }) => { readonly pattern: RegExp };
+}
+
 export const Flag = maybe(Schema.Boolean);
-export const Pattern = Schema.Union([Schema.Struct({ String: Schema.String }), Schema.Struct({ Regex: Schema.String })]);
+export const Pattern =
+  Schema.Union([Schema.Struct({ String: Schema.String }), Schema.Struct({ Regex: Schema.String })]);
 
 /** The characters of `\w` in Rust, for use inside brackets. */
 export const wordCharacters = String.raw`\p{Alphabetic}\p{M}\p{Nd}\p{Pc}\p{Join_Control}`;
 
 /** The library translates a pattern from the syntax of Oniguruma. */
-export const regExpOf = (pattern: typeof Pattern.Type): RegExp => new ReplaceNormalizer({ pattern }).pattern;
+export const regExpOf = (pattern: typeof Pattern.Type): RegExp => new LibraryReplace({ pattern }).pattern;
 
 export function refuseUnsupported(what: string): never {
   const remedy = 'remove it if the model does not need it, or use another model';
@@ -37,7 +43,8 @@ export const plainStep = <Step>(step: Step): StepBuilder<Step> => stepWith(Schem
 
 /** The step that an entry of the file describes. Throws `LanguageModelRefused`. */
 export function stepOf<Step>(noun: string, kinds: Readonly<Record<string, StepBuilder<Step>>>, entry: unknown): Step {
-  const { type, ...options } = decodeJson(`tokenizer.json, ${noun}`, Schema.Record(Schema.String, Schema.Unknown), entry);
+  const { type, ...options } =
+    decodeJson(`tokenizer.json, ${noun}`, Schema.Record(Schema.String, Schema.Unknown), entry);
   const name = `the ${noun} ${JSON.stringify(type) ?? 'without a type'}`;
   const build = typeof type === 'string' && Object.hasOwn(kinds, type) ? kinds[type] : undefined;
   return build === undefined ? refuseUnsupported(name) : build(options, name);
@@ -57,4 +64,5 @@ export const asByteCharacters = (text: string): string =>
 
 /** Unlike `trimStart` and `trimEnd`, these take Unicode's white space: U+0085, and not U+FEFF. */
 export const withoutLeadingSpace = (text: string): string => text.replace(/^\p{White_Space}+/u, '');
-export const withoutTrailingSpace = (text: string): string => text.replace(/(?<!\p{White_Space})\p{White_Space}+$/u, '');
+export const withoutTrailingSpace = (text: string): string =>
+  text.replace(/(?<!\p{White_Space})\p{White_Space}+$/u, '');
