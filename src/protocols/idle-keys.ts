@@ -4,13 +4,14 @@
  * A section lists them as `idleKeys`. Loading a scenario warns at each such key that the file or `--set` writes.
  */
 import type { ValueMap } from '../kernel/codec.ts';
+import { makeNodeId } from '../kernel/ids.ts';
 
 /** What a rule may look at. */
 export interface Settings {
   /** The decoded value, or the default, at a path with dots. The value of `off` is null. */
   readonly at: (path: string) => unknown;
-  /** The number of nodes of each role. */
-  readonly counts: Readonly<Record<string, number>>;
+  /** The indices of each role's nodes. */
+  readonly nodes: Readonly<Record<string, readonly number[]>>;
   readonly sections: Readonly<Record<string, ValueMap>>;
 }
 
@@ -26,6 +27,8 @@ export interface IdleKeys {
   readonly each?: string;
   /** Paths with dots. The empty path is the entry or section itself. */
   readonly keys: readonly string[];
+  /** What the keys leave unchanged, such as "the model", if they may still change something else. */
+  readonly on?: string;
   /** Why the keys have no effect, or undefined if they may have one. `entry` is the name or index under `each`. */
   readonly why: (settings: Settings, entry: string) => Idleness | undefined;
 }
@@ -69,6 +72,15 @@ export const onlyBeside = (key: string, keys: readonly string[]): IdleKeys =>
 
 /** The keys have an effect only when some node has one of the roles. */
 export function onlyFor(roles: readonly string[], keys: readonly string[]): IdleKeys {
-  const isIdle = ({ counts }: Settings): boolean => roles.every((role) => (counts[role] ?? 0) === 0);
+  const isIdle = ({ nodes }: Settings): boolean => roles.every((role) => (nodes[role] ?? []).length === 0);
   return idleIf(keys, isIdle, `the scenario has no ${roles.join(' or ')}`, 'add one under nodes');
+}
+
+/** An entry of the map or list `each` has an effect only if its name, or its number, is that of a node of the role. */
+export function onlyOfNodes(role: string, each: string): IdleKeys {
+  const why = ({ at, nodes }: Settings, entry: string): Idleness | undefined => {
+    const exists = nodes[role]?.some((index) => index === at('') || makeNodeId(role, index) === entry);
+    return exists ? undefined : { because: `the scenario has no such ${role}`, remedy: 'name one that it has' };
+  };
+  return { each, keys: [''], why };
 }

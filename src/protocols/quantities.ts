@@ -92,6 +92,18 @@ export function withDefault<S extends Schema.Constraint>(schema: S, words: S['En
   return Schema.withDecodingDefaultKey<S>(Exit.succeed(words))(schema).annotateKey({ writtenDefault: words });
 }
 
+/** The key of a map that a lone word, number or percentage stands for. */
+export interface ShortForm {
+  readonly word?: string;
+  readonly number?: string;
+  readonly share?: string;
+}
+
+/** A map that switches something on. A scenario may write `true` for its defaults, `off`, or one of its values alone. */
+export function switchable<S extends Schema.Top>(map: S, shortForm: ShortForm = {}): S['Rebuild'] {
+  return map.annotate({ shortForm });
+}
+
 /** A key with its description for the scenario reference. */
 export function described<S extends Schema.Top>(schema: S, description: string): S['Rebuild'] {
   return schema.annotateKey({ description });

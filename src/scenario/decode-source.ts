@@ -9,7 +9,7 @@ import { stringify } from 'yaml';
 import { inOrderOfPlace } from './problems.ts';
 import type { KeyPath, Problem } from './problems.ts';
 import { decodeStrictly } from './schema-problems.ts';
-import type { SchemaProblem } from './schema-problems.ts';
+import type { IsUsable, SchemaProblem } from './schema-problems.ts';
 import { nodeAt, placeOf, plainValue } from './source.ts';
 import type { SourceNode, SourceValue } from './source.ts';
 import { readingsOf } from './typed-values.ts';
@@ -32,11 +32,11 @@ interface Refused {
 }
 
 /** Decodes a file. */
-export function decodeSource(schema: LooseSchema, root: SourceNode): DecodedSource {
-  const first = decodeStrictly(schema, plainValue(root));
+export function decodeSource(schema: LooseSchema, root: SourceNode, isUsable?: IsUsable): DecodedSource {
+  const first = decodeStrictly(schema, plainValue(root), [], isUsable);
   if (first.kind === 'decoded') return { ...first, root };
   const bare = first.problems.reduce((tree, { path }) => withoutImplied(tree, path), root);
-  if (bare !== root) return decodeSource(schema, bare);
+  if (bare !== root) return decodeSource(schema, bare, isUsable);
   const refused = first.problems.length > mendedMax ? [] : first.problems.flatMap((problem) => refusedValue(root, problem));
   const most = Math.max(0, ...refused.map(({ readings }) => readings.length));
   for (let turn = 0; turn < most; turn += 1) {
@@ -49,7 +49,7 @@ export function decodeSource(schema: LooseSchema, root: SourceNode): DecodedSour
   }
   const sure = refused.flatMap(({ path, meant }) => (meant?.sure === true ? [{ path, value: meant.value }] : []));
   const mended = withValues(root, sure);
-  const last = sure.length === 0 ? first : decodeStrictly(schema, plainValue(mended));
+  const last = sure.length === 0 ? first : decodeStrictly(schema, plainValue(mended), [], isUsable);
   if (last.kind === 'decoded') return { ...last, root: mended };
   const problems = last.problems.map(({ path, message, nearest }): Problem => {
     const meant = refused.find((one) => isSame(one.path, path))?.meant;

@@ -6,9 +6,11 @@
  * has names that no schema can know: where `roles` stands, other names are right, too.
  */
 import * as Schema from 'effect/Schema';
+import * as AST from 'effect/SchemaAST';
 import { present } from '../kernel/assert.ts';
 import { builtInKeys } from './registry.ts';
 import type { Registry } from './registry.ts';
+import { shortFormOf } from './short-forms.ts';
 import { scenarioSchema } from './words.ts';
 
 /** A part of a JSON Schema. */
@@ -18,8 +20,9 @@ const isJson = (value: unknown): value is Json => typeof value === 'object' && v
 
 /** The schema document as plain data. */
 export function scenarioJsonSchema(registry: Registry): Json {
-  const { schema, definitions } = Schema.toJsonSchemaDocument(scenarioSchema(registry), { onExcessProperty: 'error' });
-  const shared = definitions as Readonly<Record<string, Json>>;
+  const document = Schema.toJsonSchemaDocument(scenarioSchema(registry), { onExcessProperty: 'error' });
+  const schema = withShortForms(document.schema, scenarioSchema(registry).ast);
+  const shared = document.definitions as Readonly<Record<string, Json>>;
   const own = new OwnRoles(registry);
   const opened = Object.entries(shared).map(([name, definition]) => [ownName(name), own.definition(name, definition)]);
   return {
@@ -28,8 +31,23 @@ export function scenarioJsonSchema(registry: Registry): Json {
     if: { required: ['roles'], properties: { roles: { type: 'object', minProperties: 1 } } },
     [branches.own]: { $ref: '#/$defs/ScenarioWithOwnRoles' },
     [branches.others]: { $ref: '#/$defs/Scenario' },
-    $defs: { Scenario: schema, ScenarioWithOwnRoles: own.scenario(schema as Json), ...shared, ...Object.fromEntries(opened) },
+    $defs: { Scenario: schema, ScenarioWithOwnRoles: own.scenario(schema), ...shared, ...Object.fromEntries(opened) },
   };
+}
+
+/** Lets the maps that have short forms take them too. */
+function withShortForms(schema: Json, ast: AST.AST): Json {
+  const { properties, description } = schema;
+  const inner = isJson(properties) ? { ...properties } : {};
+  for (const { name, type } of AST.isObjects(ast) ? ast.propertySignatures : []) {
+    const property = inner[String(name)];
+    if (isJson(property)) inner[String(name)] = withShortForms(property, type);
+  }
+  const long = isJson(properties) ? { ...schema, properties: inner } : schema;
+  const form = shortFormOf(ast);
+  if (form === undefined) return long;
+  const values = Object.values(form).map((key) => inner[key]);
+  return { description, anyOf: [long, { enum: [true, false, 'on', 'off'] }, ...values] };
 }
 
 /** What JSON Schema calls the two sides of an `if`. */

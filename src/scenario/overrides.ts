@@ -92,7 +92,7 @@ function placedAt(node: SourceNode, at: Position): SourceNode {
 function put(node: SourceNode, path: readonly string[], value: SourceNode, at: Position, depth: number = 0): SourceNode {
   const [step, ...rest] = path;
   if (step === undefined) return value;
-  if (node.kind === 'scalar' && typeof node.value === 'string' && depth === 2) {
+  if (node.kind === 'scalar' && (typeof node.value === 'boolean' || (node.value !== null && depth === 2))) {
     return put({ kind: 'map', at, entries: new Map([['name', { keyAt: at, node, isImplied: true }]]) }, path, value, at, depth);
   }
   if (node.kind === 'scalar') throw new PathRefused(`cannot set "${step}" inside a value that is neither a map nor a list`);

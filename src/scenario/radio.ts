@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 import type { RadioEnvironment } from '../faults/environment.ts';
 import { between, listOf } from '../protocols/define.ts';
-import { DurationUs, Share, described, withDefault } from '../protocols/quantities.ts';
+import { described, DurationUs, Share, switchable, withDefault } from '../protocols/quantities.ts';
 import type { KeyPath } from './problems.ts';
 
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
@@ -39,13 +39,16 @@ export const radioWords = Schema.Struct({
   range: described(withDefault(number(1, 1_000_000), 30), 'Greatest length of a link in metres.'),
   places: described(withDefault(listOf(Place, 1_000), []), 'Where crowds gather. Without places, devices start and walk anywhere.'),
   strays: described(withDefault(Share, '0%'), 'Share of the starting points and goals that lie anywhere, and not at a place.'),
-  walk: described(Schema.optionalKey(Walk), 'How devices move; they stand still when it is left out.'),
+  walk: described(Schema.optionalKey(switchable(Walk)), 'How devices move; they stand still when it is left out.'),
   links: described(withDefault(between(1, 64), 8), 'Most links of a device.'),
   opens: described(withDefault(between(1, 64), 3), 'How many of its links a device opens itself; others open the rest.'),
   scanFor: described(withDefault(DurationUs, '5s'), 'How long a device scans. It opens links only then, one a step.'),
   restFor: described(withDefault(DurationUs, '10s'), 'Time between two scans.'),
   step: described(withDefault(DurationUs, '1s'), 'How often positions, links and batteries are updated.'),
-  battery: described(Schema.optionalKey(Battery), 'Batteries; an empty one stops its node. Power is unlimited when it is left out.'),
+  battery: described(
+    Schema.optionalKey(switchable(Battery)),
+    'Batteries; an empty one stops its node. Power is unlimited when it is left out.',
+  ),
 }).annotate({ description: 'A short-range radio: datagrams cross only the links between devices in range. Simulator only.' });
 
 export type RadioWords = typeof radioWords.Type;

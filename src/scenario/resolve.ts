@@ -20,13 +20,16 @@ import { checkTogether } from './bounds.ts';
 import { drawChaos } from './chaos/draw.ts';
 import { readChaos } from './chaos/read.ts';
 import { decodeSource } from './decode-source.ts';
+import type { DecodedSource } from './decode-source.ts';
 import { resolveExpectations } from './expectations.ts';
 import { resolveFaults } from './faults.ts';
+import { isUsable } from './misplaced-keys.ts';
 import { withOverride, withSeed } from './overrides.ts';
 import { inOrderOfPlace } from './problems.ts';
 import type { KeyPath, Problem } from './problems.ts';
 import type { ResolveContext } from './resolve-context.ts';
 import { decodeStrictly, keysOf } from './schema-problems.ts';
+import { expandShortForms } from './short-forms.ts';
 import { nodeAt, parseSource, placeOf } from './source.ts';
 import type { SourceNode } from './source.ts';
 import { checkWarm, warmStartOf } from './warm.ts';
@@ -85,16 +88,22 @@ export function openScenario(text: string, file: string, overrides: readonly str
   return problems.length > 0 ? { kind: 'refused', problems } : { kind: 'opened', root };
 }
 
+function decodeScenario(root: SourceNode, registry: Registry): DecodedSource {
+  const schema = scenarioSchema(registry);
+  const expanded = expandShortForms(schema.ast, root);
+  return decodeSource(schema, expanded, (section, key) => isUsable(section, key, root, registry));
+}
+
 /** Decodes and resolves an opened file; every problem found is reported, in the order of the file. */
 export function resolveScenario(root: SourceNode, registry: Registry, options: ResolveOptions = {}): Resolution {
-  const decoded = decodeSource(scenarioSchema(registry), root);
+  const decoded = decodeScenario(root, registry);
   if (decoded.kind === 'refused') return decoded;
   return new Resolver(decoded.root, registry, options).resolve(decoded.value as ScenarioWords & Record<string, unknown>);
 }
 
 /** Decodes an opened file once, and resolves it for any seed in place of its own, as a hunt does. */
 export function resolverOfSeeds(root: SourceNode, registry: Registry): (seed: number) => Resolution {
-  const decoded = decodeSource(scenarioSchema(registry), withSeed(root, 1));
+  const decoded = decodeScenario(withSeed(root, 1), registry);
   if (decoded.kind === 'refused') return () => decoded;
   return (seed) => new Resolver(decoded.root, registry, {}).resolve({ ...(decoded.value as ScenarioWords), seed });
 }

@@ -28,10 +28,15 @@ export type Decoded =
   | { readonly kind: 'decoded'; readonly value: unknown }
   | { readonly kind: 'refused'; readonly problems: readonly SchemaProblem[] };
 
+/** Whether the file could have `key` under the top-level key `section`. */
+export type IsUsable = (section: string, key: string) => boolean;
+
 const strict = { errors: 'all', onExcessProperty: 'error', reportInput: true } as const;
 
 /** Decodes a plain value; keys that the schema does not know are problems. */
-export function decodeStrictly(schema: LooseSchema, value: unknown, path: KeyPath = []): Decoded {
+export function decodeStrictly(
+  schema: LooseSchema, value: unknown, path: KeyPath = [], isUsable: IsUsable = () => true,
+): Decoded {
   let result: Result.Result<unknown, Issue>;
   try {
     result = Parser.decodeUnknownResult(schema, strict)(value);
@@ -43,15 +48,25 @@ export function decodeStrictly(schema: LooseSchema, value: unknown, path: KeyPat
   }
   if (Result.isSuccess(result)) return { kind: 'decoded', value: result.success };
   const problems = firstOfEachPath(problemsOf(result.failure, path, value, path.length));
-  return { kind: 'refused', problems: problems.map((problem) => withOwners(problem, problem.path.slice(path.length), schema.ast)) };
+  const hinted = problems.map((problem) => withOwners(problem, problem.path.slice(path.length), schema.ast, isUsable));
+  return { kind: 'refused', problems: hinted };
 }
 
 /** Says which other sections have a key that is unknown in its own, and is no misspelling there. */
-function withOwners(problem: SchemaProblem, [, key, ...deeper]: KeyPath, root: AST.AST): SchemaProblem {
-  if (problem.message !== `unknown key "${key}"` || problem.nearest !== undefined || deeper.length > 0) return problem;
-  const owners = AST.isObjects(root) ? root.propertySignatures.filter(({ type }) => keysOf(type).includes(String(key))) : [];
-  const names = owners.map(({ name }) => String(name)).join(' or ');
-  return names === '' ? problem : { ...problem, message: `${problem.message}: it belongs under ${names}` };
+function withOwners(problem: SchemaProblem, steps: KeyPath, root: AST.AST, isUsable: IsUsable): SchemaProblem {
+  const { path, message, nearest } = problem;
+  const key = String(steps.at(-1));
+  if (message !== `unknown key "${key}"` || steps.length > 2 || !AST.isObjects(root)) return problem;
+  const owners = root.propertySignatures.filter(({ type }) => keysOf(type).includes(key))
+    .map(({ name }) => String(name));
+  const usable = owners.filter((owner) => isUsable(owner, key));
+  const isAtTop = steps.length === 1;
+  if (isAtTop && usable.length === 1) return { path, message, nearest: `${usable[0]}.${key}` };
+  const isMisspelt = nearest !== undefined && !(isAtTop && nearest.endsWith(`.${key}`));
+  if (owners.length === 0 || isMisspelt) return problem;
+  if (usable.length > 0) return { path, message: `${message}: it belongs under ${usable.join(' or ')}` };
+  const remedy = `remove it, or change nodes to roles that use ${owners.join(' or ')}`;
+  return { path, message: `${message}: the roles of this scenario have no such option; ${remedy}` };
 }
 
 /** One value may fail several checks of a schema; the first says enough. */

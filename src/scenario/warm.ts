@@ -26,7 +26,7 @@ export const warmWords = Schema.Struct({
   cold: optional(Share).annotateKey({ description: 'The share of seeds that run as they would without "warm"; 10% when left out.' }),
   seed: optional(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)))
     .annotateKey({ description: 'The seed of the one start, in place of "starts" and "cold", as the file of a single run says it.' }),
-}).annotate({ description: 'Seeds share the start of their runs, which a hunt simulates once.' });
+}).annotate({ description: 'Seeds share the start of their runs, which a hunt simulates once.', shortForm: {} });
 
 export type WarmWords = typeof warmWords.Type;
 

@@ -2,29 +2,32 @@
 import { printable } from '../kernel/plain-words.ts';
 import { stepsOf, valueAt } from '../protocols/idle-keys.ts';
 import type { IdleKeys, Settings } from '../protocols/idle-keys.ts';
+import { idleFrameworkKeys } from './idle-framework-keys.ts';
 import { inOrderOfPlace, problemText } from './problems.ts';
 import type { KeyPath, Problem } from './problems.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
-import { nodeAt, placeOf, positionOf } from './source.ts';
+import { nodeAt, placeOf, plainValue, positionOf } from './source.ts';
 import type { SourceNode } from './source.ts';
 
 /** `warning: a.yaml:7:3: training.alpha: has no effect, because …` */
 export const warningText = (problem: Problem): string => `warning: ${problemText(problem)}`;
 
-const countsOf = ({ nodes }: ResolvedScenario): Settings['counts'] =>
+const countsOf = ({ nodes }: ResolvedScenario): Record<string, number> =>
   Object.fromEntries(Object.entries(nodes).map(([role, indices]) => [role, indices.length]));
 
 /** The written keys that have no effect, each with the reason of the first rule that says so. */
 export function idleKeysOf(scenario: ResolvedScenario, registry: Registry, root: SourceNode): Problem[] {
-  const around = { counts: countsOf(scenario), sections: scenario.sections };
+  const around = { nodes: scenario.nodes, sections: scenario.sections };
   const found = Object.entries(scenario.sections).flatMap(([key, section]) =>
     (registry.sections.get(key)?.idleKeys ?? []).flatMap((rule) => applyRule(rule, [key], section, around, root)));
+  const written = plainValue(root);
+  found.push(...idleFrameworkKeys(scenario, registry).flatMap((rule) => applyRule(rule, [], written, around, root)));
   return inOrderOfPlace([...Map.groupBy(found, ({ path }) => path).values()].flatMap((same) => same.slice(0, 1)));
 }
 
 function applyRule(
-  { each, keys, why }: IdleKeys, base: KeyPath, values: unknown, around: Omit<Settings, 'at'>, root: SourceNode,
+  { each, keys, on, why }: IdleKeys, base: KeyPath, values: unknown, around: Omit<Settings, 'at'>, root: SourceNode,
 ): Problem[] {
   const warn = (path: KeyPath, value: unknown): Problem[] => {
     const written = keys.map((key) => [...path, ...stepsOf(key)]).filter((key) => nodeAt(root, key) !== undefined);
@@ -32,7 +35,7 @@ function applyRule(
     const idleness = why({ ...around, at: (key) => valueAt(value, key) }, String(path.at(-1)));
     if (idleness === undefined) return [];
     const remedy = idleness.remedy === undefined ? 'remove it' : `remove it, or ${idleness.remedy}`;
-    const message = `has no effect, because ${idleness.because}: ${remedy}`;
+    const message = `has no effect${on === undefined ? '' : ` on ${on}`}, because ${idleness.because}: ${remedy}`;
     return written.map((key) => ({ ...placeOf(root, key), message }));
   };
   if (each === undefined) return warn(base, values);

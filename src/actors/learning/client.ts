@@ -15,6 +15,7 @@ import type { SectionDefinition } from '../../protocols/define.ts';
 import type { MembershipMessage } from '../../protocols/membership/messages.ts';
 import { membershipProtocol } from '../../protocols/membership/protocol.ts';
 import { CountOrOff, withDefault } from '../../protocols/quantities.ts';
+import { onlyWithinRounds } from '../../protocols/training/idle-keys.ts';
 import type { TrainingMessage } from '../../protocols/training/messages.ts';
 import { trainingOptionsOf } from '../../protocols/training/options.ts';
 import type { TrainingOptions } from '../../protocols/training/options.ts';
@@ -238,6 +239,7 @@ const clientSection: SectionDefinition = {
     stopAfterRound: withDefault(CountOrOff, 'off')
       .annotateKey({ description: 'The round after which clients stop the training.' }),
   }),
+  idleKeys: [onlyWithinRounds('stopAfterRound')],
 };
 
 export const client = defineRole({

@@ -2,7 +2,7 @@
 import { tunnelInvariants, tunnelPhrases } from '../../protocols/tunnel/invariants.ts';
 import { routeMessages } from '../../protocols/tunnel/messages.ts';
 import { tunnelMeasures, tunnelObservations } from '../../protocols/tunnel/observations.ts';
-import { adviceOn, checkedOptions, tunnelOptions } from '../../protocols/tunnel/options.ts';
+import { adviceOn, checkedOptions, idleTunnelKeys, tunnelOptions } from '../../protocols/tunnel/options.ts';
 import { protocol } from '../handlers/protocol.ts';
 
 const bare = protocol('tunnels', {
@@ -23,6 +23,7 @@ export const tunnelProtocol: typeof bare = {
     ...bare.section!,
     about: 'The routes of tunnels, and how clients choose between them.',
     prepare: checkedOptions,
+    idleKeys: idleTunnelKeys,
     advise: adviceOn,
   },
 };

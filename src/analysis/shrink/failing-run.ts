@@ -32,6 +32,8 @@ export interface FailingRunRequest {
 /** A run that can be executed. */
 export interface OpenedRun {
   readonly kind: 'opened';
+  /** Warnings about the scenario, one sentence each. */
+  readonly notes?: readonly string[];
   readonly scenario: ResolvedScenario;
   readonly registry: Registry;
   readonly files: ReadonlyMap<string, Uint8Array>;
@@ -91,7 +93,7 @@ async function openFile(
   const refusal = refusalOfVariants(data.files);
   if (refusal !== undefined) return refused(`orrery: ${refusal}`);
   return {
-    kind: 'opened', scenario, registry, files: data.files, file,
+    kind: 'opened', scenario, registry, files: data.files, file, notes: loaded.notes,
     folder: folder?.path ?? null,
     recorded: folder?.verdict ?? null,
     shrunkFile: `${folder?.path ?? defaultRunPath('.', scenario.name, scenario.seed)}.shrunk.yaml`,

@@ -32,6 +32,7 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { decodeStrictly } from '../../scenario/schema-problems.ts';
 import { nodeAt, placeOf } from '../../scenario/source.ts';
 import { programKey } from '../../scenario/programs.ts';
+import { warningText } from '../../scenario/warnings.ts';
 
 /** One run that a study asks for. */
 export interface PlannedRun {
@@ -96,6 +97,8 @@ class Planner {
   readonly #changes: readonly Change[];
   readonly #messages = new Set<string>();
   readonly #notes = new Set<string>();
+  /** For each cell, its keys and those of them that have no effect. */
+  readonly #keys = new Map<Cell, Pick<Extract<Loaded, { kind: 'loaded' }>, 'root' | 'idleKeys'>>();
   readonly #data = new Map<string, { readonly data: DataFiles; readonly digests: ValueMap }>();
   readonly #runs: PlannedRun[] = [];
   #registry: Registry | undefined;
@@ -143,7 +146,16 @@ class Planner {
       limits: { ...(time === undefined ? {} : { timeUs: time }), ...(memory === undefined ? {} : { memoryBytes: memory }) },
       changes: [...this.#changes, ...(this.#switched ?? []).map((path) => plainChange(path, true, this.#study.root.at))],
     };
-    return { kind: 'planned', plan, notes: [...this.#notes] };
+    return { kind: 'planned', plan, notes: [...this.#notes, ...this.#idleWarnings()] };
+  }
+
+  /** Warns only of the keys that have an effect in no cell: an axis of rules needs the options of each rule. */
+  #idleWarnings(): string[] {
+    const cells = [...this.#keys.values()];
+    const byPath = new Map(cells.flatMap(({ idleKeys }) => idleKeys).map((problem) => [problem.path, problem]));
+    const isUsed = ({ path }: Problem): boolean => cells.some(({ root, idleKeys }) =>
+      nodeAt(root, path.split('.')) !== undefined && !idleKeys.some((idle) => idle.path === path));
+    return [...byPath.values()].filter((problem) => !isUsed(problem)).map(warningText);
   }
 
   async #planRun(cell: Cell, seed: number): Promise<void> {
@@ -160,7 +172,10 @@ class Planner {
     if (loaded.kind === 'refused') return this.#refuse(loaded.problems, cell);
     const { data, digests } = await this.#dataOf(loaded);
     if (data.kind === 'refused') return this.#refuse(data.problems, cell);
-    for (const note of [...loaded.notes, ...data.notes]) this.#notes.add(note);
+    const { root, idleKeys } = loaded;
+    this.#keys.set(cell, { root, idleKeys });
+    const idle = new Set(idleKeys.map(warningText));
+    for (const note of [...loaded.notes, ...data.notes]) if (!idle.has(note)) this.#notes.add(note);
     if (loaded.scenario.world !== 'sim') {
       return void this.#messages.add(`${this.#request.file}: a study runs in the world "sim", not in "${loaded.scenario.world}"`);
     }

@@ -94,7 +94,9 @@ const personalWords = { yes: 'personal', no: 'not personal', derived: 'personal 
 /** `orrery privacy inventory`. */
 export async function inventory(place: string | undefined, flags: InventoryFlags, surroundings: Surroundings): Promise<number> {
   const { terminal, engine } = surroundings;
-  const scenario = place === undefined ? undefined : (await scenarioAt(place, flags.set, (await engine()).systems)).scenario;
+  const loaded = place === undefined ? undefined : await scenarioAt(place, flags.set, (await engine()).systems);
+  for (const note of loaded?.notes ?? []) terminal.words(note);
+  const scenario = loaded?.scenario;
   const shown = scenario === undefined ? await readInventory() : inventoryOf(await readInventory(), scenario);
   const unlisted = scenario === undefined ? [] : unlistedRoles(scenario);
   if (flags.json === true) terminal.result(printableJson({ ...shown, unlistedRoles: unlisted }));

@@ -116,6 +116,7 @@ export async function ready(places: readonly string[], flags: ReadyFlags, surrou
   const waivers = waiversOf(flags.waive, Object.keys(checks));
   const chosen = chosenOf(flags.only, Object.keys(checks));
   const read = await readDeployment(places, (await engine()).systems);
+  if (read.kind !== 'refused') for (const warning of read.deployment.loaded.notes) terminal.words(warning);
   const results: CheckResult[] = [];
   const note = (name: string, outcome: Outcome): void => {
     results.push({ name, ...outcome, waiver: outcome.status === 'passed' ? null : waivers.get(name) ?? null });

@@ -67,6 +67,7 @@ export async function shrink(run: string, flags: ShrinkFlags, { terminal, engine
     const name = basename(run).replace(/\.ya?ml$/u, '').replaceAll(/[^\w.-]+/gu, '-') || '-';
     return endWithoutResult('invalid', opened.messages, { name, flags, terminal, fromMs });
   }
+  for (const note of opened.notes ?? []) terminal.words(note);
   if (flags.out !== undefined && resolve(flags.out) === resolve(opened.file)) {
     throw new CommandRefused(`--out ${flags.out} is the scenario that is to be shrunk: give the smaller one another name`);
   }

@@ -101,6 +101,7 @@ async function networkOf(file: string, { flags, seed, durationUs, systems, termi
   const refused = (problems: readonly Problem[]): CommandRefused => new CommandRefused(problems.map(problemText).join('\n'));
   const loaded = await loadScenario({ file, seed, systems, overrides: flags.set, variables: terminal.environment, world: 'tcp' });
   if (loaded.kind === 'refused') throw refused(loaded.problems);
+  for (const note of loaded.notes) terminal.words(note);
   const { scenario, registry } = loaded;
   const [refusal] = liveRefusals(scenario, registry.adversaries, registry.roles);
   if (refusal !== undefined) throw new CommandRefused(`${file}: ${refusal}`);

@@ -9,6 +9,7 @@ import { definitionOf } from '../../ml/strategies/strategy.ts';
 import type { UpdateForm } from '../../ml/tasks/compressed-updates.ts';
 import { between, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
+import { notWith } from '../idle-keys.ts';
 import { learnerOptionsOf, learnerSection, learnerWords } from '../learner/options.ts';
 import type { LearnerOptions } from '../learner/options.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
@@ -114,7 +115,7 @@ const sectionOver = (written: ReadonlyMap<string, Uint8Array>): SectionDefinitio
   about: 'What is trained without rounds: FedBuff, or a parameter server that applies each update as it comes.',
   role: 'async-worker',
   schema: AsynchronousWords,
-  idleKeys: idleRuleKeys,
+  idleKeys: [...idleRuleKeys, notWith('stalenessMax', 0, ['stalenessExponent'])],
   modules: (words) => [...strategyModules(words), ...aggregationModules(words)],
   prepare: (options, input) => prepare(options, input, ({ blob }) => written.get(blob)!),
   advise,

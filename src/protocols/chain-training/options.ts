@@ -5,6 +5,7 @@ import { parseNodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import { between, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
+import { onlyFor } from '../idle-keys.ts';
 import { jobBlocksMax } from '../ledger/jobs.ts';
 import { acceptedMax, roundsMax } from '../ledger/transactions.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
@@ -64,7 +65,11 @@ export const chainTrainingSection: SectionDefinition = {
   modules: (section) => modelModules(wordsOf(section)),
   notesOnFiles: (section, input) => notesOnData(wordsOf(section), input),
   prepare,
-  idleKeys: idleLearningKeys,
+  idleKeys: [
+    onlyFor(['sponsor'], Object.keys(Words.fields)),
+    onlyFor(['light-client'], ['watchers']),
+    ...idleLearningKeys,
+  ],
   advise: (section) => [...learningAdvice(wordsOf(section)), ...partitionAdvice(wordsOf(section))].map(renamed),
 };
 

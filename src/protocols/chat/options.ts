@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { Micros } from '../../kernel/time.ts';
 import { SectionRefused } from '../define.ts';
 import type { SectionDefinition } from '../define.ts';
+import { notWith } from '../idle-keys.ts';
 import { DurationUs, described, withDefault } from '../quantities.ts';
 import { membersMax } from './messages.ts';
 
@@ -48,4 +49,5 @@ export const chatSection: SectionDefinition = {
     return section;
   },
   sizes: ['messages'],
+  idleKeys: [notWith('groups', 0, ['members', 'messages', 'every', 'close'])],
 };

@@ -1,6 +1,6 @@
 /** What a scenario or a node's configuration may set about the use of batteries, hot devices and metered links. */
 import * as Schema from 'effect/Schema';
-import { Off, Share, SizeBytes, described, withDefault } from '../quantities.ts';
+import { described, Off, Share, SizeBytes, switchable, withDefault } from '../quantities.ts';
 
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 /** The product of two stays below the cost of a device that declines (rules.ts). */
@@ -20,6 +20,7 @@ export type DevicePolicy = typeof DevicePolicyWords.Type;
 /** The key of a section whose nodes follow a policy unless it is `off`, which decodes to null. */
 export const devicePolicyWords = {
   devicePolicy: described(
-    withDefault(Schema.Union([DevicePolicyWords, Off]), {}), 'How nodes spare batteries, hot devices and metered links, or off.',
+    withDefault(Schema.Union([switchable(DevicePolicyWords), Off]), {}),
+    'How nodes spare batteries, hot devices and metered links, or off.',
   ),
 } as const;

@@ -6,6 +6,7 @@ import { aggregationFields, refusalOf } from '../../ml/rules/aggregation-rule.ts
 import type { RobustRule } from '../../ml/rules/aggregation-rule.ts';
 import { excessOf } from '../../ml/rules/rule-work.ts';
 import { between, SectionRefused } from '../define.ts';
+import { idleIf } from '../idle-keys.ts';
 import { learnerOptionsOf, learnerSection, learnerWords, lengthOf } from '../learner/options.ts';
 import type { LearnerOptions } from '../learner/options.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
@@ -76,7 +77,10 @@ export const gossipAveragingSection = learnerSection({
   about: 'How nodes train and average their models with a few neighbours.',
   role: 'gossip-learner',
   schema: Words,
-  idleKeys: idleRuleKeys,
+  idleKeys: [
+    ...idleRuleKeys,
+    idleIf(['compression.errorFeedback'], () => true, 'gossip always feeds the error of compression back'),
+  ],
   prepare,
   advise: ({ aggregate, byzantine }) => (aggregate !== 'mean' && byzantine === 0
     ? [`gossip-averaging.aggregate ${aggregate} assumes no Byzantine neighbours: set gossip-averaging.byzantine to the number to tolerate.`]

@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { SectionDefinition } from '../define.ts';
+import { notWith } from '../idle-keys.ts';
 import { CountOrOff, DurationUsOrOff, SizeBytes, withDefault } from '../quantities.ts';
 import { tellersMax, textBytesMax } from './messages.ts';
 
@@ -37,6 +38,7 @@ export const gossipSection: SectionDefinition = {
       .annotateKey(about('How often a node compares with a neighbour what they have heard.')),
   }),
   sizes: ['tellers', 'rumours'],
+  idleKeys: [notWith('fanOut', null, ['ttl']), notWith('tellEvery', null, ['rumours', 'size'])],
 };
 
 /** The options of a node's configuration. */

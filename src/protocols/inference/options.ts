@@ -4,6 +4,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { between, SectionRefused } from '../define.ts';
 import type { SectionDefinition } from '../define.ts';
 import { devicePolicyWords } from '../device-policy/options.ts';
+import { notWith, onlyOfNodes } from '../idle-keys.ts';
 import { described, DurationUs, Off, withDefault } from '../quantities.ts';
 import { stepTokensMax } from './messages.ts';
 import { modelHooks, modelWords, prepareModel } from './model-options.ts';
@@ -64,6 +65,11 @@ export const inferenceSection: SectionDefinition = {
     const requests = planRequests(words, model, written.get(model.tokenizer.blob)!, input);
     return { ...words, ...model, chunkTokens, requests };
   },
+  idleKeys: [
+    onlyOfNodes('layer-server', 'weightsOn'),
+    { each: 'requests', on: 'the text', ...notWith('temperature', 0, ['topK', 'topP', 'seed']) },
+    { each: 'requests', ...notWith('times', 1, ['every']) },
+  ],
 };
 
 export const inferenceOptionsOf = (config: ValueMap): InferenceOptions => config['inference'] as InferenceOptions;

@@ -5,7 +5,7 @@ import { makeNodeId } from '../../kernel/ids.ts';
 import { between, CountSchema, listOf, NodeIdSchema, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
 import { checkMarket, marketRoles, MarketSchema } from '../market/options.ts';
-import { described, withDefault } from '../quantities.ts';
+import { described, switchable, withDefault } from '../quantities.ts';
 import { schemeNames } from '../simplex/signatures.ts';
 import { leadersMax, validatorsMax } from '../simplex/votes.ts';
 import { parameterRules } from './parameters.ts';
@@ -50,7 +50,10 @@ const LedgerSchema = Schema.Struct({
     threshold: option(between(1, councilMax), usualCouncil.threshold, 'How many members must sign an order.'),
   }), usualCouncil, 'The multisig that may cancel a queued proposal, or queue a change without a vote.'),
   ...parameterFields,
-  market: described(Schema.optionalKey(MarketSchema), 'Gives the ledger a market for training. Write {} for the default parameters.'),
+  market: described(
+    Schema.optionalKey(switchable(MarketSchema)),
+    'Gives the ledger a market for training. Write {} for the default parameters.',
+  ),
   keys: option(
     Schema.Record(Schema.String, Schema.Struct({ account: Hex, vote: Schema.optionalKey(Hex) })), {},
     'The public keys of a deployed network, by name, as `orrery chain init` writes them. `orrery run` derives its own from the names.',

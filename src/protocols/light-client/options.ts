@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { between, listOf, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
+import { notWith } from '../idle-keys.ts';
 import { fundedLightClientsMax } from '../ledger/plan.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
 import { validatorsMax } from '../simplex/votes.ts';
@@ -47,6 +48,7 @@ export const lightClientSection: SectionDefinition = {
   undeployable: (section) => ((section as LightClientOptions).script.length > 0
     ? '`script` signs with keys that follow from names, and a deployed node has only its own: remove it, and use `orrery chain`'
     : undefined),
+  idleKeys: [notWith('transfers.payers', 0, ['count', 'every', 'inFlight', 'amount'].map((key) => `transfers.${key}`))],
 };
 
 export const lightClientOptionsOf = (config: ValueMap): LightClientOptions => config[lightClientSection.key] as LightClientOptions;

@@ -7,6 +7,7 @@ import type { Dataset } from '../../ml/data/dataset.ts';
 import { dataFiles, dataWords, loadParts, notesOnData } from '../data-options.ts';
 import { between, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
+import { idleIf, valueAt } from '../idle-keys.ts';
 import { ledgerOptionsOf } from '../ledger/options.ts';
 import { jobsPerSponsorMax } from '../market/jobs.ts';
 import { checkTrade, roleOfSide, tradeAdvice } from '../market/trade.ts';
@@ -15,6 +16,7 @@ import type { Workload } from '../market/workload.ts';
 import { Name } from '../personal-data/documents.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
 import { simplexOptionsOf, simplexSection } from '../simplex/options.ts';
+import { idleReadingKeys } from '../training/idle-keys.ts';
 import { networkLimits } from '../work-proof/contracts.ts';
 import { jobDefaults, JobRefused } from '../work-proof/kinds.ts';
 import { bundleBatchesMax, bundleBytesMax } from './messages.ts';
@@ -112,6 +114,17 @@ export const requestersSection: SectionDefinition = {
   notesOnFiles: (section, input) => notesOnData(wordsOf(section), input),
   prepare,
   advise,
+  idleKeys: [
+    idleIf(
+      [...Object.keys(readingWords), 'batch', 'rate'], ({ sections }) => valueAt(sections, 'market.kind') === 'surrogate',
+      'a surrogate learns from no data', 'set market.kind to softmax or mlp',
+    ),
+    idleIf(
+      ['hidden'], ({ sections }) => valueAt(sections, 'market.kind') !== 'mlp',
+      'market.kind is not mlp', 'set market.kind to mlp',
+    ),
+    ...idleReadingKeys,
+  ],
 };
 
 export const requesterOptionsOf = (config: ValueMap): RequesterOptions => config[requestersSection.key] as RequesterOptions;

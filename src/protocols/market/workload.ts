@@ -5,6 +5,7 @@ import { toBigInt } from '../../kernel/integers.ts';
 import { percentagePattern, readPercentage } from '../../kernel/units.ts';
 import { between, CountSchema, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
+import { idleIf, notWith, onlyBeside } from '../idle-keys.ts';
 import { reputationMax } from '../ledger/reputation.ts';
 import { described, Share, withDefault } from '../quantities.ts';
 import { jobKinds } from '../work-proof/kinds.ts';
@@ -121,6 +122,20 @@ export const workloadSection: SectionDefinition = {
   schema: WorkloadSchema as unknown as SectionDefinition['schema'],
   prepare,
   sizes: ['jobs', 'steps'],
+  idleKeys: [
+    notWith('surge.jobs', 0, ['surge.at', 'surge.blocks']),
+    idleIf(
+      ['stepGas'], ({ at }) => at('kind') !== 'surrogate' && at('workerStake') !== undefined,
+      'only a surrogate declares it', 'set kind to surrogate',
+    ),
+    onlyBeside('strategies.workers.sybil', ['tactics.identities']),
+    onlyBeside('strategies.workers.hoarding', ['tactics.bank']),
+    idleIf(
+      ['tactics.skip', 'tactics.patient', 'tactics.cautious'],
+      ({ at }) => ['lazy', 'colluding', 'hoarding', 'sybil'].every((name) => !at(`strategies.workers.${name}`)),
+      'no worker skips steps', 'add such workers under strategies',
+    ),
+  ],
 };
 
 export const workloadOf = (config: ValueMap): Workload => config[workloadSection.key] as unknown as Workload;

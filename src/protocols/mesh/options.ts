@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { between, SectionRefused } from '../define.ts';
 import type { SectionDefinition } from '../define.ts';
+import { idleIf, notWith } from '../idle-keys.ts';
 import { described, DurationUs, DurationUsOrOff, Off, Share, SizeBytes, withDefault } from '../quantities.ts';
 import { textBytesMax } from './bounds.ts';
 import { ttlMax } from './packet.ts';
@@ -46,6 +47,15 @@ export const meshSection: SectionDefinition = {
     return section;
   },
   undeployable: () => 'phones need the simulated radio, and their keys follow from their names',
+  idleKeys: [
+    idleIf(
+      ['sendFrom', 'sendUntil', 'size', 'long', 'longSize'], ({ at }) => at('messages') === 0 && at('posts') === 0,
+      'messages and posts are 0', 'raise one of them',
+    ),
+    notWith('long', 0, ['longSize']),
+    idleIf(['size'], ({ at }) => at('long') === 1, 'all texts are long', 'lower long'),
+    notWith('copies', null, ['carries', 'carriesPerSender']),
+  ],
 };
 
 export const meshOptionsOf = (config: ValueMap): MeshOptions => config[meshSection.key] as MeshOptions;

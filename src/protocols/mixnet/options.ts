@@ -2,6 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { between, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
+import { notWith } from '../idle-keys.ts';
 import { described, DurationUs, DurationUsOrOff, SizeBytes, withDefault } from '../quantities.ts';
 import { membersMax } from './messages.ts';
 import { tagsPerKeyMax } from './tag-log.ts';
@@ -69,4 +70,5 @@ export const workloadSection: SectionDefinition = {
   about: 'The messages that the clients of a mixnet write to each other.',
   schema: Workload,
   sizes: ['messages'],
+  idleKeys: [notWith('messages', 0, ['writeEvery', 'contacts'])],
 };

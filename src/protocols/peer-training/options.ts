@@ -2,6 +2,7 @@
 import * as Schema from 'effect/Schema';
 import type { SectionDefinition } from '../define.ts';
 import { between } from '../define.ts';
+import { notWith } from '../idle-keys.ts';
 import { described, withDefault } from '../quantities.ts';
 import { trainingLimits } from './rules.ts';
 
@@ -18,4 +19,9 @@ const Workload = Schema.Struct({
 });
 export type Workload = typeof Workload.Type;
 
-export const peerWorkSection: SectionDefinition = { key: 'peerWork', about: 'Training that one peer gives to others.', schema: Workload };
+export const peerWorkSection: SectionDefinition = {
+  key: 'peerWork',
+  about: 'Training that one peer gives to others.',
+  schema: Workload,
+  idleKeys: [notWith('rounds', 0, ['authorizing', 'workers', 'samples', 'timeoutSeconds', 'control'])],
+};

@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { NodeId } from '../../kernel/ids.ts';
 import { between, NodeIdSchema, SectionRefused } from '../define.ts';
 import type { SectionDefinition } from '../define.ts';
+import { onlyOfNodes } from '../idle-keys.ts';
 import { described, DurationUs, Share, SizeBytes, withDefault } from '../quantities.ts';
 import { layersMax, serverRole, serversMax } from './messages.ts';
 import type { Span } from './spans.ts';
@@ -55,4 +56,5 @@ export const placementSection: SectionDefinition = {
     }
     return section;
   },
+  idleKeys: [onlyOfNodes(serverRole, 'servers')],
 };

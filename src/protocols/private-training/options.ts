@@ -16,7 +16,7 @@ import { Delta, Epsilon, isWithin } from '../personal-data/budget.ts';
 import type { Charge } from '../personal-data/budget.ts';
 import { Name } from '../personal-data/documents.ts';
 import { personsMax } from '../personal-data/store.ts';
-import { described, DurationUs, Share, withDefault } from '../quantities.ts';
+import { described, DurationUs, Share, switchable, withDefault } from '../quantities.ts';
 import { rememberedByText } from '../remembered.ts';
 import { prepareSecureSum, SecureSumWords } from '../secure-sum/options.ts';
 import type { SecureSumOptions } from '../secure-sum/options.ts';
@@ -39,10 +39,10 @@ const PrivacyWords = Schema.Struct({
   clip: described(withDefault(number(clipRange.minimum, clipRange.maximum), 1), "The largest norm of a row's gradient, or of an update."),
   noiseMultiplier: optional(number(...noiseRange), 'Deviation of the noise / clip; by default the least with which the budget lasts.'),
   samplingRate: optional(Share, 'Poisson sampling. dp-sgd: of persons in a step, by default batch / persons. dp-fedavg: of workers.'),
-  adaptiveClip: optional(Schema.Struct({
+  adaptiveClip: optional(switchable(Schema.Struct({
     quantile: described(withDefault(Share, '50%'), 'The share of updates that are to stay unclipped.'),
     rate: described(withDefault(number(0, 10), 0.2), 'How fast the norm moves.'),
-  }), 'dp-fedavg: clip is only the first norm, which then follows a private estimate of a quantile.'),
+  }), { share: 'quantile' }), 'dp-fedavg: clip is only the first norm, which then follows a private estimate of a quantile.'),
   mock: optional(Schema.Boolean, 'For development: no noise and no charges, so not private. MOCK_DP=1 sets it.'),
 });
 
@@ -70,9 +70,12 @@ const ConsentWords = Schema.Struct({
 });
 
 export const privateWords = {
-  secureAggregation: optional(SecureSumWords, 'Aggregators see only sums of updates.'),
-  privacy: optional(PrivacyWords, 'Differential privacy, with a budget for each person.'),
-  consent: optional(ConsentWords, 'Workers keep rows encrypted for each person, and train only on those that a consent covers.'),
+  secureAggregation: optional(switchable(SecureSumWords, { word: 'protocol' }), 'Aggregators see only sums of updates.'),
+  privacy: optional(switchable(PrivacyWords, { word: 'mechanism' }), 'Differential privacy, with a budget for each person.'),
+  consent: optional(
+    switchable(ConsentWords, { word: 'rows' }),
+    'Workers keep rows encrypted for each person, and train only on those that a consent covers.',
+  ),
 } as const;
 
 export type PrivateWords = Schema.Struct.Type<typeof privateWords>;

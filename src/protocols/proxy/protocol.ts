@@ -8,6 +8,7 @@ import type { Property } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { defineProtocol, NodeIdSchema, SectionRefused } from '../define.ts';
 import type { PrepareInput, ProtocolDefinition } from '../define.ts';
+import { onlyBeside } from '../idle-keys.ts';
 import { described, withDefault } from '../quantities.ts';
 
 const OptionsSchema = Schema.Struct({
@@ -65,7 +66,10 @@ export const proxyProtocol: ProtocolDefinition = defineProtocol({
   tolerates: { crash: 'the proxy: its clients are offline until it returns', byzantine: 'none' },
   messages: [],
   records: {},
-  section: { key: 'proxy', about: 'Which nodes depend on the proxy.', schema: OptionsSchema, prepare: checkOptions },
+  section: {
+    key: 'proxy', about: 'Which nodes depend on the proxy.', schema: OptionsSchema, prepare: checkOptions,
+    idleKeys: [onlyBeside('clients', ['fallback'])],
+  },
   invariants: [nothingGoesAround],
   phrases: [dialFailed],
   measures: [],

@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { between } from '../define.ts';
 import type { SectionDefinition } from '../define.ts';
+import { onlyFor } from '../idle-keys.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
 
 /** The default credit, in contexts of the model. A client can confirm no part of a prompt before all of it is computed. */
@@ -31,6 +32,7 @@ export const receiptsSection: SectionDefinition = {
   key: 'receipts',
   about: 'How servers of layers and their clients sign for work, and what it costs.',
   schema: ReceiptsWords,
+  idleKeys: [onlyFor(['validator'], ['settleAfter'])],
 };
 
 export const receiptsOptionsOf = (config: ValueMap): ReceiptsOptions => config[receiptsSection.key] as ReceiptsOptions;

@@ -4,7 +4,8 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
 import { NodeIdSchema, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
-import { CountOrOff, described, DurationUs, Off, withDefault } from '../quantities.ts';
+import { onlyWith } from '../idle-keys.ts';
+import { CountOrOff, described, DurationUs, Off, switchable, withDefault } from '../quantities.ts';
 import { AddressSchema, chatModes, contactsMax, handshakes, KeySchema, PeerNameSchema } from './contacts.ts';
 
 const count = (minimum: number, maximum: number): Schema.Codec<number> => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
@@ -46,7 +47,10 @@ const OptionsSchema = Schema.Struct({
   strangers: described(withDefault(Schema.Literals(['ask', 'accept', 'refuse']), 'ask'), 'What to do when an unknown key calls.'),
   contacts: described(withDefault(Schema.Array(ContactSchema).check(Schema.isMaxLength(contactsMax)), []), 'The allowlist.'),
   advertise: described(Schema.optionalKey(AddressSchema), 'The address at which dialled peers may call back.'),
-  limits: described(withDefault(Schema.Union([LimitsSchema, Off]), {}), 'Caps, rates and deadlines; `off` is for the model checker.'),
+  limits: described(
+    withDefault(Schema.Union([switchable(LimitsSchema), Off]), {}),
+    'Caps, rates and deadlines; `off` is for the model checker.',
+  ),
   identity: described(
     withDefault(Schema.Literals(['scenario', 'own']), 'scenario'),
     'scenario: two or more peers derive INSECURE keys from their ids, and so know each other. own, and any single peer: a random key.',
@@ -84,6 +88,7 @@ export const sessionsSection: SectionDefinition = {
   undeployable: ({ identity }, { peer = 0 }) => (identity === 'scenario' && peer > 1
     ? 'these peers derive their keys from their ids, so anyone can compute them: set `identity: own`, and list their keys as `contacts`'
     : undefined),
+  idleKeys: [onlyWith('handshake', ['hardened'], ['pattern', 'pinned']), onlyWith('pattern', ['XX'], ['pinned'])],
 };
 
 export const sessionOptionsOf = (config: ValueMap): SessionOptions => config[sessionsSection.key] as SessionOptions;

@@ -6,6 +6,7 @@ import { momentsOf } from '../../ml/training/optimizer.ts';
 import { allReduceSettingsOf, allReduceWords } from '../all-reduce/options.ts';
 import type { AllReduceSettings } from '../all-reduce/options.ts';
 import { between, SectionRefused } from '../define.ts';
+import { idleIf, onlyWith } from '../idle-keys.ts';
 import { learnerOptionsOf, learnerSection, learnerWords, lengthOf } from '../learner/options.ts';
 import type { LearnerOptions } from '../learner/options.ts';
 import { groupSizeMax } from '../matchmaking/messages.ts';
@@ -53,7 +54,15 @@ export const swarmSection = learnerSection({
   about: 'What a swarm learns, and how its peers average it.',
   role: 'swarm-peer',
   schema: Words,
-  idleKeys: idleRuleKeys,
+  idleKeys: [
+    // Under any rule, `byzantine` also decides how many peers must vouch for a state.
+    ...idleRuleKeys.filter(({ keys }) => !keys.includes('byzantine')),
+    onlyWith('method', ['diloco'], ['localSteps', 'outerRate', 'outerMomentum']),
+    idleIf(
+      ['crossCheckTolerance'], ({ at }) => !(at('crossCheck') ?? at('byzantine')),
+      'there is no cross-check', 'set crossCheck to true',
+    ),
+  ],
   prepare(options) {
     const { method, compression, learners: { count: peers } } = options;
     if (peers > groupSizeMax) throw new SectionRefused(`has ${peers} peers, and its one group can have at most ${groupSizeMax}`, []);

@@ -2,6 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { counted } from '../../kernel/plain-words.ts';
 import { CountSchema, SectionRefused } from '../define.ts';
+import { switchable } from '../quantities.ts';
 
 const about = (text: string): { description: string } => ({ description: text });
 const MetricSchema = Schema.Literals(['loss', 'accuracy']);
@@ -17,7 +18,8 @@ const EarlyStoppingWords = Schema.Struct({
 export type EarlyStopping = typeof EarlyStoppingWords.Type;
 
 export const earlyStoppingWords = {
-  earlyStopping: Schema.optionalKey(EarlyStoppingWords).annotateKey(about('When the training finishes before its last round.')),
+  earlyStopping: Schema.optionalKey(switchable(EarlyStoppingWords, { number: 'patience' }))
+    .annotateKey(about('When the training finishes before its last round.')),
 } as const;
 
 export const EvaluationSchema = Schema.Struct({ accuracy: Schema.Finite, loss: Schema.Finite });

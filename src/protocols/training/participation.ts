@@ -8,7 +8,7 @@ import { parseAvailability } from '../../ml/selection/availability.ts';
 import { SectionRefused } from '../define.ts';
 import type { PrepareInput } from '../define.ts';
 import { DevicePolicyWords } from '../device-policy/options.ts';
-import { Share, withDefault } from '../quantities.ts';
+import { Share, switchable, withDefault } from '../quantities.ts';
 import { quorumOf } from './rules.ts';
 
 const about = (text: string): { description: string } => ({ description: text });
@@ -22,12 +22,13 @@ const SelectionWords = Schema.Struct({
     .annotateKey(about("Oort's α, 2 unless it is set: how much slowness lowers a worker's utility.")),
   availability: Schema.optionalKey(Schema.String.check(Schema.isMinLength(1)))
     .annotateKey(about('A CSV file with the columns worker (or device), from and to: when each worker can be selected.')),
-  devices: Schema.optionalKey(DevicePolicyWords)
+  devices: Schema.optionalKey(switchable(DevicePolicyWords))
     .annotateKey(about('Spares workers that are low on battery, hot or metered, by their own reports; {} takes the defaults.')),
 });
 
 export const participationWords = {
-  selection: Schema.optionalKey(SelectionWords).annotateKey(about('Which workers train in a round; without it, all do.')),
+  selection: Schema.optionalKey(switchable(SelectionWords, { word: 'by', number: 'workers', share: 'fraction' }))
+    .annotateKey(about('Which workers train in a round; without it, all do.')),
 } as const;
 
 type Words = { readonly selection?: typeof SelectionWords.Type };

@@ -5,6 +5,8 @@ import { between, listOf, SectionRefused } from '../define.ts';
 import type { PrepareInput } from '../define.ts';
 import { admissionLimits } from '../htx/admission.ts';
 import { profileNames } from '../htx/profiles.ts';
+import { idleIf, onlyOfNodes, onlyWith } from '../idle-keys.ts';
+import type { IdleKeys, Settings } from '../idle-keys.ts';
 import { described, DurationUs, Share, SizeBytes, withDefault } from '../quantities.ts';
 import { writeBytesMax } from './operations.ts';
 
@@ -93,3 +95,21 @@ export function adviceOn(section: ValueMap): readonly string[] {
     ? [`no route has a privacy of ${privacyFloor}, so privacy-first will never connect: lower privacyFloor, or add such a route`]
     : [];
 }
+
+function onlyUnder(wanted: readonly string[], key: string): IdleKeys {
+  const names = wanted.join(' or ');
+  const isIdle = ({ at }: Settings): boolean =>
+    ![at('policy'), ...Object.values(at('policyOf') ?? {})].some((policy) => wanted.includes(String(policy)));
+  return idleIf([key], isIdle, `no client has the policy ${names}`, `set policy to ${names}`);
+}
+
+export const idleTunnelKeys: readonly IdleKeys[] = [
+  onlyOfNodes('tunnel-client', 'policyOf'),
+  onlyUnder(['privacy-first'], 'privacyFloor'),
+  onlyUnder(['battery-aware', 'adaptive'], 'lowBattery'),
+  idleIf(
+    ['lowBattery'], ({ at }) => at('battery') === undefined && at('owner') === 'workload',
+    'the clients have no battery', 'set battery',
+  ),
+  onlyWith('owner', ['workload'], ['workload']),
+];

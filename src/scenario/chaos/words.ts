@@ -111,7 +111,7 @@ export function chaosWords(roleNames: readonly string[]) {
     at: optional(Schema.Array(Schema.String)).annotateKey(about('Observations at which some faults begin.')),
     buggify: optional(Share).annotateKey(about('The share of buggify points that are enabled in a run; none when left out.')),
     strength: withDefault(strengthWords, {}).annotateKey(about('Upper bounds on the strength of drawn faults.')),
-  }).annotate({ description: 'Faults that each seed draws for itself.' });
+  }).annotate({ description: 'Faults that each seed draws for itself.', shortForm: {} });
 }
 
 export type ChaosWords = ReturnType<typeof chaosWords>['Type'];

@@ -40,9 +40,9 @@ describe.each(ways)('$key', ({ key, role, others }) => {
     expect(problemsWith(nodes, 'training.localEpochs=2')).toEqual([expect.stringMatching(/reads this section$/u)]);
   });
 
-  it('says where a key of another section belongs', () => {
+  it('says that a key of another way needs other roles', () => {
     const [foreign, owner] = key === 'asynchronous' ? ['divideBySpeed', 'swarm'] : ['buffer', 'asynchronous'];
-    expect(problemsWith(nodes, `${key}.${foreign}=1`)).toEqual([expect.stringMatching(new RegExp(`it belongs under .*${owner}`, 'u'))]);
+    expect(problemsWith(nodes, `${key}.${foreign}=1`)).toEqual([expect.stringMatching(new RegExp(`roles that use .*${owner}`, 'u'))]);
   });
 });
 

@@ -12,6 +12,7 @@ import type { MembershipMessage } from '../../../protocols/membership/messages.t
 import type { Basis, OpenedShard } from '../../../protocols/private-training/worker-acts.ts';
 import { CountOrOff, withDefault } from '../../../protocols/quantities.ts';
 import type { SecureSumMessage } from '../../../protocols/secure-sum/messages.ts';
+import { onlyWithinRounds } from '../../../protocols/training/idle-keys.ts';
 import type { TrainingMessage } from '../../../protocols/training/messages.ts';
 import { trainingOptionsOf } from '../../../protocols/training/options.ts';
 import type { TrainingOptions } from '../../../protocols/training/options.ts';
@@ -147,6 +148,7 @@ export const workerSection: SectionDefinition = {
     leaveAfterRound: withDefault(CountOrOff, 'off')
       .annotateKey({ description: 'The round after whose update every worker leaves in order.' }),
   }),
+  idleKeys: [onlyWithinRounds('leaveAfterRound')],
 };
 
 /** Whether the worker asks its vault before it trains. `privacy` implies `consent`. */

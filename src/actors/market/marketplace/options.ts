@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { between, SectionRefused } from '../../../protocols/define.ts';
 import type { PrepareInput, SectionDefinition } from '../../../protocols/define.ts';
+import { notWith } from '../../../protocols/idle-keys.ts';
 import { ledgerOptionsOf } from '../../../protocols/ledger/options.ts';
 import { rosterMax } from '../../../protocols/market/members.ts';
 import { gasMax } from '../../../protocols/market/parameters.ts';
@@ -68,6 +69,7 @@ export const marketplaceSection: SectionDefinition = {
   prepare,
   sizes: ['sponsors', 'workers', 'auditors', 'deaths'],
   undeployable: () => 'a marketplace is a simulation without signatures or consensus: deploy validators and the market\'s other roles',
+  idleKeys: [notWith('outages', 0, ['outageBlocks'])],
 };
 
 export const marketplaceOptionsOf = (config: ValueMap): MarketplaceOptions =>
