@@ -58,7 +58,8 @@ it('Compose mounts the data only into the nodes that read them', async () => {
   project.write('small.yaml', scenarioOf({ training: { dataset: 'csv:table.csv' } }));
   await project.deploy('compose');
   const { 'aggregator-00': aggregator, ...others } = servicesOf(project);
-  expect(aggregator.volumes[1]).toEqual({ type: 'bind', source: project.path('table.csv'), target: '/srv/data/table.csv', read_only: true });
+  expect(aggregator.volumes[1])
+    .toEqual({ type: 'bind', source: project.path('table.csv'), target: '/srv/data/table.csv', read_only: true });
   expect(JSON.stringify(others)).not.toContain('table.csv');
   expect(others['worker-00'].configs).toContainEqual({ source: 'summary.cbor', target: '/etc/orrery/summary.cbor' });
 });
@@ -75,7 +76,10 @@ it('a node that downloads a model has a cache, the settings of the hub and a way
   const [servers, policy] = ['layer-server', 'hub.policy'].map((name) => parse(project.read(`net/${name}.yaml`)));
   new StatefulSet(servers).validate();
   new NetworkPolicy(policy).validate();
-  expect(policy.spec).toMatchObject({ podSelector: { matchExpressions: [{ values: ['layer-server'] }] }, egress: [{ ports: [{ port: 443 }] }] });
+  expect(policy.spec).toMatchObject({
+    podSelector: { matchExpressions: [{ values: ['layer-server'] }] },
+    egress: [{ ports: [{ port: 443 }] }],
+  });
   const [{ envFrom, volumeMounts }] = servers.spec.template.spec.containers;
   expect(envFrom).toContainEqual({ secretRef: { name: 'shared-hub', optional: true } });
   expect(volumeMounts).toContainEqual({ name: 'cache', mountPath: '/cache' });

@@ -33,8 +33,9 @@ it.each([
   expect(await project.deploy('systemd')).toContain(`Only for every ${readers.toSorted().join(', every ')}:`);
   for (const role of Object.keys(words.nodes)) {
     const loaded = await project.load(`${role}-00`);
-    if (readers.includes(role)) expect(loaded).toContain('needs the data file table.csv');
-    else expect(typeof loaded === 'string' ? loaded : loaded.network.shared.save()).toEqual([]);
+    const blobsOrRefusal = typeof loaded === 'string' ? loaded : loaded.network.shared.save();
+    const refusal = expect.stringContaining('needs the data file table.csv');
+    expect(blobsOrRefusal, role).toEqual(readers.includes(role) ? refusal : []);
   }
 });
 

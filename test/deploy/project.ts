@@ -42,8 +42,9 @@ export class Project {
   }
 
   edit(name: string, from: string | RegExp, to: string): void {
-    expect(this.read(name)).toMatch(from);
-    this.write(name, this.read(name).replace(from, to));
+    const edited = this.read(name).replace(from, to);
+    if (edited === this.read(name)) throw new Error(`${name} lacks ${from}`);
+    this.write(name, edited);
   }
 
   contents(): Record<string, string> {
@@ -57,7 +58,7 @@ export class Project {
   /** Runs a command that must succeed, and gives what it says. */
   async run(command: string): Promise<string> {
     const { exitCode, stderr } = await this.orrery(command);
-    expect(exitCode, stderr).toBe(0);
+    if (exitCode !== 0) throw new Error(`${command} ended with ${exitCode}: ${stderr}`);
     return stderr;
   }
 

@@ -117,9 +117,8 @@ function ownCode(modules: readonly string[]): { files: string[]; secrets: string
 function mentionedBy(file: string): string[] {
   if (!isFile(file) || !(isModule(file) || file.endsWith('.py'))) return [];
   const names = readFileSync(file, 'utf8').match(/(?<=['"`])[\w./-]{1,200}\.\w+(?=['"`])/gu) ?? [];
-  return names.filter((name) => !isModule(name))
-    .flatMap((name) => [resolve(dirname(file), name), resolve(name)])
-    .filter((path) => isInProject(path) && isFile(path));
+  return names.flatMap((name) => [resolve(dirname(file), name), resolve(name)])
+    .filter((path) => !isModule(path) && isInProject(path) && isFile(path));
 }
 
 /** The files behind `import '#name'` and behind `require('./name')` without an extension. */
