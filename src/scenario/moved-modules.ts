@@ -5,7 +5,7 @@
  * keep the former name of every module that has moved, so an import of a missing file is resolved by its public name.
  * `orrery` and `orrery/…` mean the Orrery that runs, so that they work in a checkout and in a folder without node_modules.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -38,7 +38,9 @@ const resolveHook: ResolveHook = (specifier, context, next) => {
 };
 
 /** Node reads no TypeScript inside node_modules, so the package has a compiled copy of each example (build.mjs). */
-function compiledExample(path: string): string | undefined {
+function compiledExample(written: string): string | undefined {
+  // Some package managers, such as pnpm, install a package as a symbolic link.
+  const path = written.endsWith('.ts') && existsSync(written) ? realpathSync(written) : written;
   const examples = join(sourceRoot, 'examples');
   if (!isInside(examples, path)) return undefined;
   const file = join(sourceRoot, 'compiled-examples', relative(examples, path)).replace(/\.ts$/u, '.js');
