@@ -172,6 +172,8 @@ export interface SectionDefinition {
   readonly switches?: Readonly<Record<string, readonly string[]>>;
   /** Why a valid section is unsafe outside of a test. `orrery node` and `orrery deploy` then refuse it. */
   readonly undeployable?: (section: ValueMap, counts: PrepareInput['counts']) => string | undefined;
+  /** Keys that live nodes do not apply, each with the words that follow "because" in the warning. */
+  readonly simulatedKeys?: Readonly<Record<string, string>>;
   /** Why WebGPU cannot do the training of a prepared section, although it could train its `model`. */
   readonly whyNotAccelerated?: (prepared: ValueMap) => string | undefined;
   /** The keys that have no effect beside certain other values. */

@@ -73,10 +73,17 @@ function placesOf(key: string, { root, registry, scenario }: LoadedScenario): Ke
   return writtenAt(root, [younger === undefined ? first : youngerKey(younger, registry), ...rest]);
 }
 
-/** One line for each reason why written keys are not applied. Actors get the sections of protocols in every world. */
+/** Actors get their sections in every world, so only a key that no actor reads can be left out. */
+function unappliedInSections({ registry }: LoadedScenario): UnappliedKeys[] {
+  return [...registry.sections].flatMap(([section, { simulatedKeys = {} }]) =>
+    Object.entries(simulatedKeys).map(([key, because]) => ({ keys: [`${section}.${key}`], because })));
+}
+
+/** One line for each reason why written keys are not applied. */
 export function unappliedKeyNotes(loaded: LoadedScenario, use: LiveUse): string[] {
   const where = { run: `the world ${loaded.scenario.world}`, soak: 'a soak', deployment: 'a deployment' }[use];
-  const warnings = unappliedKeys.filter(({ uses }) => uses?.includes(use) ?? true).flatMap(({ keys, because }) => {
+  const groups = [...unappliedKeys, ...unappliedInSections(loaded)].filter(({ uses }) => uses?.includes(use) ?? true);
+  const warnings = groups.flatMap(({ keys, because }) => {
     const written = keys.filter((key) => placesOf(key, loaded).length > 0);
     const [first] = written.flatMap((key) => placesOf(key, loaded));
     if (first === undefined) return [];

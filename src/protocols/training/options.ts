@@ -176,5 +176,6 @@ export const trainingSection: SectionDefinition = {
   switches: { MOCK_DP: ['privacy', 'mock'] },
   whyNotAccelerated: ({ privacy }) =>
     ((privacy as ValueMap | undefined)?.['mechanism'] === 'dp-sgd' ? 'DP-SGD runs only on the WebAssembly kernels' : undefined),
+  simulatedKeys: { saveEvery: 'live nodes continue from their own records, and keep no models of earlier rounds' },
   undeployable: (section) => whyUndeployable(section as unknown as Words),
 };
