@@ -67,7 +67,7 @@ const warning = 'a.yaml:4:3: training.clippingRadius: has no effect, because agg
 test.each([
   'run a.yaml --no-report --threads 1', 'hunt a.yaml --seeds 1..1 --jobs 1', 'why a.yaml', 'shrink a.yaml',
   'deploy a.yaml --target systemd --out net', 'privacy inventory a.yaml',
-  'market estimate a.yaml', 'chain init a.yaml',
+  'privacy notice a.yaml', 'privacy plan a.yaml', 'market estimate a.yaml', 'chain init a.yaml',
 ])('orrery %s shows the warning once, with its line and remedy', async (line) => {
   const { stderr } = await orreryHere(line.split(' '), { folder: folderWith(files) });
   expect(stderr.split(warning), stderr).toHaveLength(2);
