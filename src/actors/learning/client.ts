@@ -137,13 +137,14 @@ function clientChart() {
       },
       actions: {
         seek, chooseAggregator, askForAnother, avoidAggregator, turnTo, tryAnew, noteAnswer, request, recordStarted, follow,
-        requestStop, recordEnd,
+        requestStop, recordEnd, confirmReach,
       },
     })
     .createMachine({
       id: 'client',
       type: 'parallel',
       context: ({ input }) => firstContext(input),
+      on: { ReachProbed: { actions: 'confirmReach' } },
       states: {
         presence: presenceRegion<ClientContext, ClientEvent>(),
         asking: { initial: 'restoring', states: asking },
@@ -221,6 +222,9 @@ const requestStop = act<ClientContext, ClientEvent>(({ context }) => {
   const attempt = context.attempt + 1;
   return { context: { attempt }, commands: [send(toAggregator(context), { kind: 'StopRequested', attempt })] };
 });
+
+const confirmReach = act<ClientContext, ClientEvent>(({ event }) =>
+  event.type === 'ReachProbed' ? { commands: [send(event.from, { kind: 'ReachConfirmed' })] } : {});
 
 const recordEnd = act<ClientContext, ClientEvent>(({ event }) => {
   if (event.type === 'TrainingStopped') {

@@ -28,7 +28,7 @@ import { workerTasks } from './tasks.ts';
 import {
   askAnother, askToJoin, askWhoServes, avoidAggregator, beat, chooseAggregator, confirm, confirmAgain, giveUpRound, noteLostUpdate,
   noteReceipt, recordFailure, refuseStale, sayGoodbye, saveShard, seek, submit, takeRecords, takeRound, takeServer, takeShare, takeUpdate,
-  train, trainTask, tryAnew, turnTo,
+  train, trainTask, tryAnew, turnTo, confirmReach,
 } from './worker/actions.ts';
 import { compress, hasUpdateToCompress, isCompression, restoreResidual, takeCompressed } from './worker/compressing.ts';
 import { firstContext, holdingOf, shardKey, storedShardOf, workerSection } from './worker/context.ts';
@@ -326,7 +326,7 @@ function workerSetup() {
       askWhoServes, askAnother, beat, takeRound, takeServer, train, takeUpdate, recordFailure, giveUpRound, submit, noteLostUpdate,
       noteReceipt, sayGoodbye, refuseStale, restoreTrained, takeTrained, evaluate, takeEvaluation, saveTrained, releaseUpdate,
       restoreEnrolled, saveSealed, openRows, trainOnOpened, noteRefusal, mask, takeMasked, askVaultForAnswer, answerSum,
-      compress, takeCompressed, restoreResidual, takeReading,
+      compress, takeCompressed, restoreResidual, takeReading, confirmReach,
     },
   });
 }
@@ -338,6 +338,7 @@ function workerChart() {
     context: ({ input }) => firstContext(input),
     on: {
       deviceRead: { actions: 'takeReading' },
+      ReachProbed: { actions: 'confirmReach' },
       SumAsked: { actions: 'askVaultForAnswer' },
       vaultDone: { guard: 'isOfSum', actions: 'answerSum' },
       vaultRefused: { guard: 'isOfSum', actions: 'answerSum' },

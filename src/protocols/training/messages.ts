@@ -42,6 +42,9 @@ export type JoinConfirmed = { kind: 'JoinConfirmed'; attempt: number };
 export type JoinInvited = { kind: 'JoinInvited' };
 /** Aggregator to a worker or client: send this request to `to` instead. */
 export type Redirected = { kind: 'Redirected'; to: NodeId };
+/** Aggregator to a worker or client, and the answer. Both overtake blobs, so they tell a slow link from a cut one. */
+export type ReachProbed = { kind: 'ReachProbed' };
+export type ReachConfirmed = { kind: 'ReachConfirmed' };
 /**
  * Worker to aggregator: a heartbeat. `round` is the newest round that the worker knows, `answered` the newest
  * acknowledged to it. `failure` says why it can never deliver an update for that round. It is sent in an additional
@@ -79,6 +82,8 @@ export type TrainingMessage =
   | JoinConfirmed
   | JoinInvited
   | Redirected
+  | ReachProbed
+  | ReachConfirmed
   | HeartbeatSent
   | RoundOpened
   | UpdateSubmitted
@@ -115,6 +120,8 @@ export const trainingMessages = [
   defineMessage('JoinConfirmed', { attempt: CountSchema }, ['attempt']),
   defineMessage('JoinInvited', {}),
   defineMessage('Redirected', { to: NodeIdSchema }),
+  defineMessage('ReachProbed', {}, [], { isUrgent: () => true }),
+  defineMessage('ReachConfirmed', {}, [], { isUrgent: () => true }),
   defineMessage(
     'HeartbeatSent',
     { sequence: CountSchema, round: CountSchema, answered: CountSchema, failure: Schema.optionalKey(WordsSchema) },

@@ -65,8 +65,14 @@ export type RemovalRequested = {
   reason: 'left' | 'emptyShare' | 'equivocation';
   proof: readonly SignedFrame[];
 };
+/** Member to member: this worker or client keeps asking me, although I send it to you. */
+export type NodeStranded = { kind: 'NodeStranded'; node: NodeId };
+/** Member to all members: I do not reach my workers; give them to others. */
+export type ServingDeclined = { kind: 'ServingDeclined' };
 
-export type WorkSharingMessage = PartOffered | PartRequested | UpdatesRequested | UpdatesSent | ClaimReported | RemovalRequested;
+export type WorkSharingMessage =
+  | PartOffered | PartRequested | UpdatesRequested | UpdatesSent | ClaimReported | RemovalRequested
+  | NodeStranded | ServingDeclined;
 
 const listOf = <S extends Schema.Constraint>(item: S, max: number) => Schema.Array(item).check(Schema.isMaxLength(max));
 
@@ -130,4 +136,6 @@ export const workSharingMessages = [
     ['worker'],
     { largestBlob: largestModel, blobsMax: 2 },
   ),
+  defineMessage('NodeStranded', { node: NodeIdSchema }, ['node']),
+  defineMessage('ServingDeclined', {}),
 ];

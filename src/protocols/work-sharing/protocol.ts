@@ -20,6 +20,7 @@ export const workSharingProtocol = defineProtocol({
   records: {
     'workers-taken-over': 'an aggregator serves workers that another one served before',
     'aggregator-suspected': 'the leader has not heard of a member for too long, and its workers go to others',
+    'aggregator-bypassed': 'a member does not reach its workers, and they go to others',
     'aggregator-returned': 'the leader heard of a suspected member again',
     'workers-selected': 'a member learned which workers train in a round; each later draw adds to them',
     'selection-delayed': 'the leader found too few workers to select, and tries again',

@@ -143,7 +143,10 @@ export const hearCommittee = step((draft, event) => {
   settle(draft, receive(agreement, event.from, event.message as RoundCommitMessage, committee, draft.nowUs));
 });
 
-export const standForElection = step((draft) => settle(draft, electionTimedOut(draft.context.agreement)));
+export const standForElection = step((draft) => {
+  const { agreement, abstainsUntilUs = 0 } = draft.context;
+  if (draft.nowUs >= abstainsUntilUs) settle(draft, electionTimedOut(agreement));
+});
 export const askWhereAllStand = step((draft) => settle(draft, askStandings(draft.context.agreement)));
 
 /** The probability per heartbeat. Heartbeats are frequent, so it is low to keep stepping down rare. */

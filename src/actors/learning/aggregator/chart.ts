@@ -33,6 +33,7 @@ import {
   onlyEvaluationFailed,
 } from './leading.ts';
 import { isListing, noteUnlisted } from './listing.ts';
+import { takeDecline, takeProbeAnswer, takeStranded } from './reaching.ts';
 import { takeClaim, takeRemoval, takeReport } from './removing.ts';
 import {
   evaluate, evaluationIsDue, isEvaluation, lastIsEvaluated, noteFailure, noteFollower, noteStop, noteWrongMerge, reportRound,
@@ -93,6 +94,7 @@ export function aggregatorSetup() {
       tellAllStopped, tellStopped, noteStop, noteFailure, noteWrongMerge,
       select, proposeSelection, noteFruitlessDraw, assess, takeDeviceReport,
       beginSum, takeAnswer, noteLateAnswer, takeProgress, timeOutStep,
+      takeStranded, takeProbeAnswer, takeDecline,
     },
   });
 }
@@ -327,6 +329,9 @@ export function aggregatorChart() {
       UpdatesRequested: { actions: 'giveUpdates' },
       UpdatesSent: { actions: 'takeUpdates' },
       RemovalRequested: { actions: 'takeRemoval' },
+      NodeStranded: { actions: 'takeStranded' },
+      ReachConfirmed: { actions: 'takeProbeAnswer' },
+      ServingDeclined: { actions: 'takeDecline' },
       SumAnswered: { actions: 'noteLateAnswer' },
       SumDeclined: { actions: 'noteLateAnswer' },
       linkDown: { actions: 'noteLostLink' },

@@ -25,10 +25,14 @@ export function isNewestDraw({ ledger }: AggregatorContext, known: DrawOfRound |
 export const knowsCohort = (context: AggregatorContext): boolean =>
   context.options.selection === undefined || isNewestDraw(context, context.cohort);
 
+/** Whether the open round is known to want an update of this worker. */
+export const isAsked = ({ options, cohort, ledger }: AggregatorContext, worker: NodeId): boolean =>
+  options.selection === undefined || (cohort?.round === ledger.round + 1 && setOf(cohort.workers).has(worker));
+
 /** The row of a worker, marked as resting unless it is known to be selected for the open round. */
-export function markedByCohort({ options, cohort, ledger }: AggregatorContext, row: ServedWorker): ServedWorker {
-  if (options.selection === undefined) return row;
-  const resting = cohort?.round !== ledger.round + 1 || !setOf(cohort.workers).has(row.node);
+export function markedByCohort(context: AggregatorContext, row: ServedWorker): ServedWorker {
+  if (context.options.selection === undefined) return row;
+  const resting = !isAsked(context, row.node);
   return row.resting === resting ? row : { ...row, resting };
 }
 

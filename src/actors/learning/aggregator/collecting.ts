@@ -111,7 +111,16 @@ export const partIsDue = ({ context }: Step): boolean => {
   return (isComplete(context) || isRequested(context)) && !isCurrent(context);
 };
 
-/** Starts making a part from the updates received; with none, there is nothing to compute. */
+/** Later requests of a round reuse an unchanged sum. The first ones could too, but stored runs would no longer replay. */
+const requestsSummedAnew = 4;
+
+/** Whether a part of the present term, list and round holds exactly the `count` updates that were taken. */
+function holdsSameUpdates({ agreement, openRound, workers }: AggregatorContext, part: PartOffered, count: number): boolean {
+  if (part.term !== agreement.term || part.version !== agreement.bulletin.version || part.round !== openRound) return false;
+  return part.counted.length === count && countsAllTaken(workers, part.counted);
+}
+
+/** Starts making a part from the updates received; with none, or no new one, there is nothing to compute. */
 export const makePart = step((draft) => {
   const { context } = draft;
   const { openRound: round, options, agreement, requested } = context;
@@ -124,6 +133,11 @@ export const makePart = step((draft) => {
     .filter(hasUpdate)
     .map(({ node, update: taken }) => ({ worker: node, update: taken.update, samples: taken.samples }));
   if (updates.length === 0) return offer(draft, { sum: null, samples: 0, fingerprint: 0, counted: [], refused: [] });
+  const { offered } = context;
+  const mayReuse = attempt > Math.min(requestsSummedAnew, 2 * updates.length);
+  if (offered !== null && mayReuse && holdsSameUpdates(context, offered, updates.length)) {
+    return offer(draft, { ...offered, counted: updates.map(({ worker }) => worker), refused: [] }, offered.list);
+  }
   if (options.secureAggregation !== undefined) {
     const transcript = present(context.ledger.selection?.sum, 'the transcript of a secure sum');
     return void draft.commands.push(compute(addMaskedTask.name, making.key, { options: options.secureAggregation, transcript, updates }));
@@ -201,7 +215,9 @@ function offer(draft: Draft, { sum = null, samples = 0, fingerprint = 0, counted
   };
   const offered = { node: agreement.self, ...part, counted: taken };
   const offers = draft.context.offers.filter(({ round }) => round === making.round);
-  patch(draft, { offered, offers: [...offers, { round: making.round, samples, fingerprint }] });
+  const isKnown = offers.some((earlier) => earlier.samples === samples && earlier.fingerprint === fingerprint);
+  const added = isKnown && making.attempt > requestsSummedAnew ? [] : [{ round: making.round, samples, fingerprint }];
+  patch(draft, { offered, offers: [...offers, ...added] });
   const failed = failedAmong(draft.context.workers.rows);
   if (leads(draft.context)) {
     patch(draft, { parts: withRow(draft.context.parts, failed === undefined ? offered : { ...offered, failed }) });

@@ -49,6 +49,18 @@ import type { Roster } from '../roster.ts';
 export type Applicant = { readonly node: NodeId; readonly attempt: number };
 /** Another member as a leader watches it. */
 export type WatchedMember = { readonly node: NodeId; readonly pulse: Pulse; readonly suspected: boolean };
+/** A node that keeps asking here although `member` should answer it. `round` is the newest that it got. */
+export type Stray = {
+  readonly node: NodeId;
+  readonly member: NodeId;
+  readonly round: number;
+  readonly sinceUs: Micros;
+  readonly latestUs: Micros;
+  /** The time from `sinceUs` until the node is reported. */
+  readonly waitUs: Micros;
+};
+/** A member that serves no workers, because it did not reach them. */
+export type BypassedMember = { readonly node: NodeId; readonly sinceUs: Micros };
 /** A worker's signed claim to this aggregator as its witness, for one round. */
 export type Claim = { readonly node: NodeId; readonly round: number; readonly frame: SignedFrame };
 /** A part as the leader holds it. `reading` is the key of the task that reads its list, while one does. */
@@ -169,6 +181,13 @@ export interface AggregatorContext extends WithPresence {
   readonly firstSelectionUs?: Micros;
   /** Only with `selection.devices`: the last report of each worker. */
   readonly devices?: RosterTree<{ readonly node: NodeId; readonly device: DeviceReport }>;
+
+  // Only once a node has failed to reach a member (reaching.ts).
+  readonly strays?: RosterTree<Stray>;
+  readonly probe?: { readonly node: NodeId; readonly sentUs: Micros } | null;
+  /** The bypassed members, oldest first. */
+  readonly bypassed?: readonly BypassedMember[];
+  readonly abstainsUntilUs?: Micros;
 
   // As the leader.
   readonly drawing?: Drawing;

@@ -28,6 +28,7 @@ import type { AggregatorContext, Applicant, Draft, Step } from './context.ts';
 import { cutManyTask, cutShares, cutTask, isBeingCut, knowing, openFor, serverOf, workerOfCut } from './dividing.ts';
 import { takeFailure } from './failures.ts';
 import { ledgerLags } from './listing.ts';
+import { noteStrayHeartbeat, noteStrayRequest } from './reaching.ts';
 import { askForRemoval } from './removing.ts';
 
 /** Replaces what is known of a served worker. */
@@ -44,6 +45,7 @@ export const takeApplicant = step((draft, event) => {
   if (parseNodeId(from)?.role !== 'worker') return void draft.commands.push(reject('foreignApplicant', { from }));
   const row = rowOf(draft.context.workers, from);
   if (row !== undefined) return answerApplicant(draft, row, message);
+  if (draft.context.ledger.model !== null) noteStrayRequest(draft, from, message.attempt);
   const admitted = admissionOf(draft.context.ledger, from);
   if (admitted === undefined || admitted.removed === 'left') return apply(draft, from, message);
   if (admitted.removed === 'emptyShare') return refuseShare(draft, from, message.attempt);
@@ -214,7 +216,7 @@ export const hearHeartbeat = step((draft, event) => {
   if (event.type !== 'HeartbeatSent') return;
   const { from, message } = event;
   const row = rowOf(draft.context.workers, from);
-  if (row === undefined) return answerStranger(draft, from);
+  if (row === undefined) return answerStranger(draft, from, message.round);
   const { openRound } = draft.context;
   if (message.failure !== undefined) return takeFailure(draft, row, message.round, message.failure);
   // It sends heartbeats only with its share on disk.
@@ -224,9 +226,12 @@ export const hearHeartbeat = step((draft, event) => {
 });
 
 /** A heartbeat of a worker that another member serves, or that takes no part. */
-function answerStranger(draft: Draft, from: NodeId): void {
+function answerStranger(draft: Draft, from: NodeId, round: number): void {
   const admitted = admissionOf(draft.context.ledger, from);
-  if (admitted !== undefined && admitted.removed === '') return redirect(draft, from);
+  if (admitted !== undefined && admitted.removed === '') {
+    noteStrayHeartbeat(draft, from, round);
+    return redirect(draft, from);
+  }
   if (!leads(draft.context)) return redirect(draft, from);
   draft.commands.push(reject('foreignHeartbeat', { from }));
   if (admitted === undefined) draft.commands.push(send(from, { kind: 'JoinInvited' }));

@@ -13,7 +13,7 @@ import { publish } from '../../../protocols/round-commit/committee.ts';
 import { record } from '../../define.ts';
 import { mapRows, rosterOf, rowOf, withRow } from '../roster.ts';
 import { adopt, leads, patch } from './context.ts';
-import type { AggregatorContext, Draft, OfferedPart, WatchedMember } from './context.ts';
+import type { AggregatorContext, BypassedMember, Draft, OfferedPart, WatchedMember } from './context.ts';
 
 /**
  * Initializes a new leader: all members serve except the previous leader, whose silence caused the election. If that
@@ -41,17 +41,33 @@ export function leadOn(draft: Draft): void {
   const { parts, ledger } = draft.context;
   const early = parts.rows.filter(({ round }) => round > ledger.round);
   patch(draft, { parts: rosterOf(early), requests: 0, overdue: false, merging: null });
-  if (servingNow(draft.context).join(' ') !== draft.context.agreement.bulletin.serving.join(' ')) publishServing(draft);
+  republishServing(draft);
 }
 
-function servingNow({ agreement, watched }: AggregatorContext): readonly NodeId[] {
-  return inIdOrder([agreement.self, ...watched.rows.filter(({ suspected }) => !suspected).map(({ node }) => node)]);
+/** Publishes the list of serving members if it has changed. */
+export function republishServing(draft: Draft): void {
+  if (servingNow(draft).join(' ') !== draft.context.agreement.bulletin.serving.join(' ')) publishServing(draft);
+}
+
+/** After this time a bypassed member is given workers again, since its links may have healed. */
+const bypassedForUs: Micros = 600_000_000;
+
+export const bypassedMembers = ({ context: { bypassed = [] }, nowUs }: Draft): readonly BypassedMember[] =>
+  bypassed.filter(({ sinceUs }) => nowUs - sinceUs < bypassedForUs);
+
+const isBypassed = (draft: Draft, member: NodeId): boolean =>
+  bypassedMembers(draft).some(({ node }) => node === member);
+
+function servingNow(draft: Draft): readonly NodeId[] {
+  const { agreement, watched } = draft.context;
+  const able = watched.rows.filter(({ node, suspected }) => !suspected && !isBypassed(draft, node));
+  return inIdOrder([agreement.self, ...able.map(({ node }) => node)]);
 }
 
 /** Sends the current list of serving members to all members. */
 function publishServing(draft: Draft): void {
   const { agreement } = draft.context;
-  const bulletin = { version: agreement.bulletin.version + 1, serving: servingNow(draft.context) };
+  const bulletin = { version: agreement.bulletin.version + 1, serving: servingNow(draft) };
   adopt(draft, publish(agreement, bulletin));
 }
 

@@ -17,6 +17,7 @@ import { settle } from './agreement.ts';
 import { evaluateTask, reportEvaluation } from './assessing.ts';
 import { leads, patch, step } from './context.ts';
 import type { AggregatorContext, Draft, Step } from './context.ts';
+import { noteStrayRequest } from './reaching.ts';
 import { firstWeightsTask } from './verifying.ts';
 
 export { evaluateTask };
@@ -47,6 +48,9 @@ export const welcomeFollower = step((draft, event) => {
 export const sendToLeader = step((draft, event) => {
   const { leader, self } = draft.context.agreement;
   if ('from' in event && leader !== null && leader !== self) draft.commands.push(send(event.from, { kind: 'Redirected', to: leader }));
+  if (event.type === 'TrainingRequested' || event.type === 'StopRequested') {
+    noteStrayRequest(draft, event.from, event.message.attempt);
+  }
 });
 
 /** The first model is committed: tells all clients that asked so far. */

@@ -28,8 +28,10 @@ import { observe, send, vault } from '../../define.ts';
 import { proposeCommand } from './agreement.ts';
 import { clipOf, fewestMasked, patch, ruleWithout, step } from './context.ts';
 import type { AggregatorContext, Draft, Step, Summing } from './context.ts';
+import { serverOf } from './dividing.ts';
 import { offeredParts } from './leadership.ts';
 import { makeQuorum, nothingIsProposed, requestIsAnswered, roundIsComplete } from './leading.ts';
+import { bypass, hasRoomToBypass, stepAside } from './reaching.ts';
 import { selectionIsDue } from './selecting.ts';
 
 /** Unanswered requests may hold this many bytes, or one request. More would delay the leader's heartbeats until it loses the lead. */
@@ -64,11 +66,32 @@ export const beginSum = step((draft) => {
   const invited = quorumBaseOf(context.ledger);
   patch(draft, { summing: { parts, invited, serving: null, answers: {}, declined: {}, unsent: [], inFlight: [], tries: 0 } });
   if (transcript === undefined) return invite(draft);
-  if (!makeQuorum(context, parts)) return skipRound(draft, whyTooFew(context, invited, parts.flatMap(({ failed }) => failed ?? [])));
+  if (!makeQuorum(context, parts)) {
+    if (goAround(draft, emptyHandedMember(context))) return;
+    return skipRound(draft, whyTooFew(context, invited, parts.flatMap(({ failed }) => failed ?? [])));
+  }
   const survivors = parts.flatMap(({ counted }) => counted.map(({ worker }) => worker));
   const masked = { survivors, parts: parts.flatMap(({ sum }) => sum ?? []) };
   draft.commands.push(vault('sum', beginUnmasking.call({ options: optionsOf(context), transcript, masked })));
 });
+
+/** A member that heard from none of its workers, although they have just exchanged keys and other members heard theirs. */
+function emptyHandedMember(context: AggregatorContext): NodeId | undefined {
+  const parts = offeredParts(context);
+  if (parts.every(({ counted }) => counted.length === 0)) return undefined;
+  const servers = new Set(context.cohort?.workers.map((worker) => serverOf(context, worker)?.server));
+  return parts.find(({ node, counted, failed }) => servers.has(node) && counted.length === 0 && !failed)?.node;
+}
+
+/** Before a round is lost, tries it without a member that may be cut from the workers. Tells whether it does. */
+function goAround(draft: Draft, member: NodeId | undefined): boolean {
+  // Dead workers look the same, so the search ends when no further member can be spared.
+  if (member === undefined || !hasRoomToBypass(draft, member)) return false;
+  if (member === draft.context.agreement.self) stepAside(draft);
+  else bypass(draft, member);
+  patch(draft, { summing: null });
+  return true;
+}
 
 function invite(draft: Draft): void {
   const { context } = draft;
@@ -163,7 +186,9 @@ export const noteLateAnswer = step((draft, event) => {
 /** No answer has come for `stepTimeout`. */
 export const timeOutStep = step((draft) => {
   const summing = summingOf(draft.context);
-  const { unsent, answers, tries } = summing;
+  const { unsent, answers, declined, tries } = summing;
+  const isUnheard = unsent.length === 0 && tries >= triesMax && Object.keys({ ...answers, ...declined }).length === 0;
+  if (isUnheard && goAround(draft, draft.context.agreement.self)) return;
   if (unsent.length === 0 && (tries >= triesMax || areEnough(draft.context, Object.keys(answers).length))) return endStep(draft);
   change(draft, unsent.length > 0 ? { inFlight: [] } : { inFlight: [], unsent: inIdOrder(awaitedIn(summing)), tries: tries + 1 });
   sendRequests(draft);

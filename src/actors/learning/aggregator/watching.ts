@@ -16,6 +16,7 @@ import { fetchAgain, heldUpdates } from './exchanging.ts';
 import { admitLate } from './joining.ts';
 import { watchMembers } from './leadership.ts';
 import { readCheckpoint, readCohort, readParts, writeCheckpoint } from './listing.ts';
+import { watchProbe } from './reaching.ts';
 import { askAgainForRemovals } from './removing.ts';
 
 function isSilent({ options }: AggregatorContext, { suspected, pulse, leaving }: ServedWorker, nowUs: Micros): boolean {
@@ -53,6 +54,7 @@ function skipDecided(draft: Draft): void {
 /** The periodic check: suspects nodes that were silent for too long, and retries pending removals, shard computations and fetches. */
 export const lookAround = step((draft) => {
   forgiveOwnPause(draft);
+  watchProbe(draft);
   const { workers } = draft.context;
   const silent = workers.rows.filter((row) => isSilent(draft.context, row, draft.nowUs)).map(({ node }) => node);
   if (silent.length > 0) {

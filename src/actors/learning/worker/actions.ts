@@ -189,6 +189,8 @@ export const askWhoServes = act<WorkerContext, WorkerEvent>(({ context }) => ({
   commands: askForPeers(context.presence, 'aggregator', context.attempt + context.heartbeats),
 }));
 
+const submissionsUnansweredMax = 4;
+
 /**
  * A heartbeat to another aggregator, which will say who serves this worker. Its own aggregator may
  * just have nothing to say, so that it goes on getting every heartbeat until a redirect comes.
@@ -198,8 +200,14 @@ export const askAnother = act<WorkerContext, WorkerEvent>(({ context, event }) =
   const others = event.message.peers.filter((peer) => peer !== context.aggregator);
   const other = others[choose(event.dice, 'another aggregator', Math.max(1, others.length))];
   if (other === undefined) return {};
-  return { context: { wondering: false, heartbeats: context.heartbeats + 1 }, commands: [send(other, heartbeatOf(context))] };
+  // A worker that cannot deliver needs the round from another aggregator, like one that never got it.
+  const isStuck = (context.submitted?.tries ?? 0) >= submissionsUnansweredMax;
+  const heartbeat = { ...heartbeatOf(context), round: isStuck ? context.round - 1 : context.round };
+  return { context: { wondering: false, heartbeats: context.heartbeats + 1 }, commands: [send(other, heartbeat)] };
 });
+
+export const confirmReach = act<WorkerContext, WorkerEvent>(({ event }) =>
+  event.type === 'ReachProbed' ? { commands: [send(event.from, { kind: 'ReachConfirmed' })] } : {});
 
 export const sayGoodbye = act<WorkerContext, WorkerEvent>(({ context }): Effects<WorkerContext> => {
   const { round, aggregator } = context;

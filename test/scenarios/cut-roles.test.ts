@@ -1,0 +1,25 @@
+/** In every system, a node loses its links to one role while all other links stay. `--all` runs every cut. */
+import { describe, expect, test } from 'vitest';
+import { systems } from '../../src/actors/systems.ts';
+import { cutNetworks } from '../support/cut-networks.ts';
+import { cutsOf, runCut } from '../support/cut-runs.ts';
+import { sampled } from '../support/sampled.ts';
+
+/** The five rounds of a secure training read the same list of workers. */
+const equalTasksMax = 5;
+
+test('every role that exchanges messages is on a side of some cut', () => {
+  const cuts = cutNetworks.flatMap(({ lasting, healing }) => [...Object.entries(lasting), ...Object.entries(healing)]);
+  const cut = new Set(cuts.flatMap(([victim, roles]) => [victim.replace(/-\d+$/u, ''), ...roles]));
+  const roles = systems.flatMap((system) => system.roles.map(({ name }) => name));
+  expect(roles.filter((role) => !cut.has(role)).sort()).toEqual(['marketplace', 'mix-observer']);
+});
+
+describe.each(cutNetworks)('$name', (network) => {
+  const cuts = sampled(cutsOf(network), 2, network.name).map(({ title, faults }) => [title, faults] as const);
+  test.each(cuts)('%s: the work gets done, and little of it twice', async (_title, faults) => {
+    const { missing, failures, tasks } = await runCut(network, faults, 1);
+    expect({ missing, failures }).toEqual({ missing: 0, failures: [] });
+    expect([...tasks].filter(([, times]) => times > equalTasksMax)).toEqual([]);
+  });
+});
