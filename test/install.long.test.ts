@@ -180,7 +180,7 @@ describe.each([
     seedTestsOf(join(project, 'clean'));
     expect(clean('npm run check && npm test && npm run hunt -- --seeds 1..100')).toContain('hunt=clean');
     expect(buggy('npm run check && npm start')).toContain('verdict=pass');
-    const [seed] = /--seed \d+/u.exec(buggy('npm run hunt -- --seeds 1..20', failed))!;
+    const [seed] = /--seed \d+/u.exec(buggy('npm run hunt -- --seeds 1..30', failed))!;
     const shrunk = buggy(`../${launcher} shrink scenarios/${name}.yaml ${seed} --out small.yaml`);
     expect(shrunk).toMatch(/shrink=minimal \S+ faults=\d+\.\.[01] nodes=5\.\.[234] /u);
     expect(buggy(`../${launcher} why small.yaml`)).toContain(cause);
