@@ -24,8 +24,10 @@ export type Decision =
   | { readonly kind: 'conflict'; readonly why: string };
 
 export const digestOf = (content: Content): string => hash('sha256', content, 'hex').slice(0, 32);
-export const textOf = (content: Content): string => (typeof content === 'string' ? content : new TextDecoder().decode(content));
-const digestOfPart = (value: unknown): string | undefined => (value === undefined ? undefined : digestOf(JSON.stringify(value)));
+export const textOf = (content: Content): string =>
+  (typeof content === 'string' ? content : new TextDecoder().decode(content));
+const digestOfPart = (value: unknown): string | undefined =>
+  (value === undefined ? undefined : digestOf(JSON.stringify(value)));
 
 const Roster = Schema.fromJsonString(Schema.Struct({
   nodes: Schema.Array(Schema.Struct({
@@ -72,17 +74,23 @@ export function decide(name: string, found: Content, wanted: Content, versions: 
   if (versions.length === 0) return { kind: 'conflict', why: 'was not written by orrery deploy' };
   const wantedParts = partsOf(name, wanted);
   if (wantedParts === undefined) {
-    if (versions.every(({ digest }) => digest === ofWanted)) return { kind: 'write', content: found, kept: ['your edits'] };
+    if (versions.every(({ digest }) => digest === ofWanted)) {
+      return { kind: 'write', content: found, kept: ['your edits'] };
+    }
     return { kind: 'conflict', why: 'was edited, and this deployment changes it too' };
   }
   const foundParts = partsOf(name, found);
   if (foundParts === undefined) return { kind: 'conflict', why: 'was edited, and is invalid' };
   const differing = [...new Set([...foundParts.keys(), ...wantedParts.keys()])]
     .filter((key) => digestOfPart(foundParts.get(key)) !== digestOfPart(wantedParts.get(key)));
-  const edited = differing.filter((key) => versions.every(({ parts }) => parts[key] !== digestOfPart(foundParts.get(key))));
+  const edited = differing
+    .filter((key) => versions.every(({ parts }) => parts[key] !== digestOfPart(foundParts.get(key))));
   if (isRoster(name)) return mergedRoster(found, wanted, edited);
-  const contested = edited.find((key) => versions.some(({ parts }) => parts[key] !== digestOfPart(wantedParts.get(key))));
-  if (contested !== undefined) return { kind: 'conflict', why: `has your own "${contested}", which this deployment changes too` };
+  const contested = edited
+    .find((key) => versions.some(({ parts }) => parts[key] !== digestOfPart(wantedParts.get(key))));
+  if (contested !== undefined) {
+    return { kind: 'conflict', why: `has your own "${contested}", which this deployment changes too` };
+  }
   const outdated = differing.filter((key) => !edited.includes(key));
   return { kind: 'write', content: withSettings(found, wantedParts, outdated), kept: edited };
 }

@@ -26,7 +26,8 @@ export interface ImageFiles {
  * The path of the program from the working folder, which is Orrery's own repository (`isCheckout`) or that of
  * a project that has it as a dependency.
  */
-export const entryOf = (isCheckout: boolean): string => (isCheckout ? 'bin/orrery.mjs' : 'node_modules/orrery/bin/orrery.mjs');
+export const entryOf = (isCheckout: boolean): string =>
+  (isCheckout ? 'bin/orrery.mjs' : 'node_modules/orrery/bin/orrery.mjs');
 
 /** A data folder of the image. Compose mounts each node's data files into it. */
 export const imageDataFolder = '/srv/data';
@@ -63,7 +64,9 @@ const onlyOrrery: ImageContents = {
 
 /** What Orrery's own repository needs to install, and to run. */
 const checkoutPackages = ['build.mjs', 'test/node26/package.json'];
-const checkoutFiles = ['bin/', 'src/', 'models/tiny/', 'operator/', 'reports/charts/', 'schemas/', 'sdk/python/orrery_trainer/'];
+const checkoutFiles = [
+  'bin/', 'src/', 'models/tiny/', 'operator/', 'reports/charts/', 'schemas/', 'sdk/python/orrery_trainer/',
+];
 
 /** These stay out even of a folder that is listed. */
 const secrets = [
@@ -108,6 +111,7 @@ export function imageFiles(isCheckout: boolean, contents: ImageContents = onlyOr
   const packages = ['package.json', 'package-lock.json', ...contents.packages, ...(isCheckout ? checkoutPackages : [])];
   const files = [...(isCheckout ? checkoutFiles : []), ...contents.files];
   const sourceOf = ({ name }: BroughtFile): string => posix.join(deployment ?? '', name);
+  const from = deployment === undefined ? '--from=deployment ' : '';
   const mount = hasNpmrc ? `--mount=type=secret,id=npmrc,target=${imageFolder}/.npmrc ` : '';
   const searched = [imageDataFolder, ...dataFolders.map((folder) => posix.resolve(imageFolder, folder))];
   const lines = [
@@ -118,7 +122,7 @@ export function imageFiles(isCheckout: boolean, contents: ImageContents = onlyOr
     `WORKDIR ${imageFolder}`,
     'ENV NODE_ENV=production',
     `ENV ORRERY_DATA=${literalWord([...new Set(searched)].join(':')).replaceAll(' ', '\\ ')}`,
-    ...brought.map((file) => copyLine([sourceOf(file)], file.target, deployment === undefined ? '--from=deployment ' : '')),
+    ...brought.map((file) => copyLine([sourceOf(file)], file.target, from)),
     ...copyLines(packages),
     `RUN ${mount}npm ci --${needsDev ? 'include' : 'omit'}=dev --workspaces=false --no-audit --no-fund`,
     ...pythonLines(contents),
@@ -157,7 +161,7 @@ export function imageWords({ image, folder, needsData, contents = onlyOrrery }: 
   const bringsFromOutside = contents.brought.length > 0 && contents.deployment === undefined;
   const context = bringsFromOutside ? ` --build-context deployment=${shellWord(folder)}` : '';
   const secret = contents.hasNpmrc ? ' --secret id=npmrc,src=.npmrc' : '';
-  const data = ['', 'The image lacks data files. Put them into a folder of the project, and deploy with --include FOLDER.'];
+  const data = ['', 'The image lacks data files. Put them into the project, and deploy with --include FOLDER.'];
   return [
     `Build the image in the folder with package.json${where}:`,
     `  docker build -f ${shellWord(folder)}/Dockerfile${context}${secret} -t ${image} .${push}`,

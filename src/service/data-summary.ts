@@ -71,7 +71,9 @@ export function summaryBytes(
 }
 
 /** The summary beside the scenario or in a data folder, or why there is none to use. */
-export function readSummary(loaded: LoadedScenario, file: string, dataFolders: string | undefined): DataSummary | string {
+export function readSummary(
+  loaded: LoadedScenario, file: string, dataFolders: string | undefined,
+): DataSummary | string {
   for (const folder of [dirname(file), ...splitFolders(dataFolders)]) {
     const path = resolve(folder, summaryFile);
     const stats = statSync(path, { throwIfNoEntry: false });
@@ -89,6 +91,7 @@ export function readSummary(loaded: LoadedScenario, file: string, dataFolders: s
 /** The names of the files that are not as they were when the summary was made. */
 export function changedSince({ dataDigests }: DataSummary, files: ReadonlyMap<string, Uint8Array>): string[] {
   return [...files]
-    .filter(([name, bytes]) => Object.hasOwn(dataDigests, name) && dataDigests[name] !== digestOfFile(bytes, sha256Node))
+    .filter(([name]) => Object.hasOwn(dataDigests, name))
+    .filter(([name, bytes]) => dataDigests[name] !== digestOfFile(bytes, sha256Node))
     .map(([name]) => name);
 }

@@ -1,4 +1,4 @@
-/** Which of a scenario's data files and programs a deployed node needs. `orrery node` and `orrery deploy` both ask here. */
+/** Which of a scenario's data files and programs a deployed node needs. */
 import { present } from '../kernel/assert.ts';
 import { parseNodeId } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';

@@ -44,7 +44,8 @@ export async function findData(
   const dataFolders = dataFoldersOf(terminal.environment);
   const needs = nodeIdsOf(loaded.scenario.nodes)
     .flatMap((node) => needsOf(loaded, node).filter(({ isUsed }) => isUsed).map((need) => ({ ...need, node })));
-  const spared = target === 'kubernetes-job' ? [] : needs.filter(({ summary }) => summary !== undefined).map(({ node }) => node);
+  const sparable = needs.filter(({ summary }) => summary !== undefined);
+  const spared = target === 'kubernetes-job' ? [] : sparable.map(({ node }) => node);
   // An image needs the files that the program reports.
   const isRead = spared.length > 0 || (target !== 'systemd' && needs.some(({ hasProgram }) => hasProgram));
   const read = isRead ? await readData(loaded, file, spared, dataFolders, terminal.interrupted) : {};
@@ -80,10 +81,13 @@ function locate(
 ): Omit<DataItem, 'nodes'> {
   const model = modelRequestOf(request)?.model;
   const name = model ?? folderRequestOf(request)?.path ?? request;
-  const firstIn = (...folders: readonly string[]): string | undefined => folders.map((folder) => resolve(folder, name)).find(existsSync);
+  const firstIn = (...folders: readonly string[]): string | undefined =>
+    folders.map((folder) => resolve(folder, name)).find(existsSync);
   const named = scenario.dataFolder === undefined ? [] : [resolve(dirname(file), scenario.dataFolder)];
   if (model !== undefined) return { name, kind: 'model', path: firstIn(...named, dirname(file), '.') };
-  if (knownDataFile(name) !== undefined) return { name, kind: 'published', path: firstIn(...splitFolders(dataFolders)) };
+  if (knownDataFile(name) !== undefined) {
+    return { name, kind: 'published', path: firstIn(...splitFolders(dataFolders)) };
+  }
   return { name, kind: 'own', path: firstIn(...named, ...splitFolders(dataFolders), dirname(file)) };
 }
 
@@ -102,7 +106,9 @@ function howToBring(item: DataItem, { target, out }: DeployFlags): readonly [bef
 }
 
 /** Which data files the user must bring where. They are not copied, because they may be private or large. */
-export function dataWordsOf({ items, whyNoSummary }: DeploymentData, loaded: LoadedScenario, flags: DeployFlags): string[] {
+export function dataWordsOf(
+  { items, whyNoSummary }: DeploymentData, loaded: LoadedScenario, flags: DeployFlags,
+): string[] {
   const lines = [...Map.groupBy(items, ({ nodes }) => whoOf(nodes, loaded))].flatMap(([who, theirs]) => [
     `orrery deploy copies no data. Only for ${who}:`,
     ...[...Map.groupBy(theirs, (item) => howToBring(item, flags).join()).values()].map((alike) => {

@@ -1,4 +1,4 @@
-/** Chooses the key of each node of a deployment: a site's own from a roster, the one in the folder `keys`, or a new one. */
+/** Chooses each node's key: a site's own from a roster, the one in the folder `keys`, or a new one. */
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rosterEntries } from '../../deploy/edited-files.ts';
@@ -42,14 +42,15 @@ function rostersIn(folder: string, { files, hasUnrecordedFiles }: DeploymentReco
     }
     const keys = new Map(entries.map(({ id, publicKey }) => [id, publicKey]));
     const versions = files[name] ?? [];
-    const written = Object.keys(versions[0]?.parts ?? {}).filter((node) => versions.every(({ parts }) => node in parts));
+    const written = Object.keys(versions[0]?.parts ?? {})
+      .filter((node) => versions.every(({ parts }) => node in parts));
     return { name, keys, deleted: written.filter((node) => !keys.has(node)) };
   });
 }
 
 /**
- * For a folder without a record. A key counts as generated if `keys` has it. So do the keys of a roster that is not newer
- * than README.txt, which was written last, unless a machine lacks the node's copy.
+ * For a folder without a record. A key counts as generated if `keys` has it. So do the keys of a roster that is
+ * not newer than README.txt, which was written last, unless a machine lacks the node's copy.
  */
 function guessedHistory(folder: string, rosters: readonly RosterFile[], held: ReadonlyMap<NodeId, string>): KeyHistory {
   const changedMs = (name: string): number => statSync(join(folder, name), { throwIfNoEntry: false })?.mtimeMs ?? 0;
@@ -65,7 +66,8 @@ function guessedHistory(folder: string, rosters: readonly RosterFile[], held: Re
   // Where a site's key took the place of a generated one, only the node's copy may still have that.
   const listed = new Set(rosters.flatMap(({ keys }) => [...keys.values()]));
   const displaced = rosters.filter((roster) => !unedited.includes(roster)).flatMap(({ name, keys }) => [...keys.keys()]
-    .filter((node) => !held.has(node)).flatMap((node) => copiedKey(name, node) ?? []).filter((key) => !listed.has(key)));
+    .filter((node) => !held.has(node)).flatMap((node) => copiedKey(name, node) ?? [])
+    .filter((key) => !listed.has(key)));
   return { written: [...held.values(), ...generated.map(([, key]) => key), ...displaced], ofSites: {} };
 }
 
@@ -137,7 +139,9 @@ function keyWords(
   const sites = nodes.filter((node) => node in ofSites);
   const replaced = made.filter((node) => listed.has(node));
   const words = [`${keys} has the keys of ${nodes.length - sites.length} nodes, ${made.length} of them new.`];
-  if (replaced.length > 0) words.push(`These nodes have other keys than before, which ${keys} lacked: ${replaced.join(', ')}.`);
+  if (replaced.length > 0) {
+    words.push(`These nodes have other keys than before, which ${keys} lacked: ${replaced.join(', ')}.`);
+  }
   if (sites.length === 0) return words;
   words.push(`Kept the roster's own keys of ${sites.join(', ')}. To replace one, delete its line and deploy again.`);
   if (!hasCopies) words.push(`Where their containers start, ${join(keys, 'NODE.pem')} must have those secret keys.`);

@@ -1,8 +1,8 @@
 /**
  * Changes the files of a deployment's folder, and keeps the record of what `orrery deploy` wrote there.
  *
- * All conflicts are found before the first write. While files are written, the record lists both their old and their new
- * versions, so the command can be repeated after a kill or a full disk.
+ * All conflicts are found before the first write. While files are written, the record lists both their old and
+ * their new versions, so the command can be repeated after a kill or a full disk.
  */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -43,7 +43,8 @@ const readmeStart = /^A (?:live network|hunt) of /mu;
 /** The roster of the containers, and those of the machines. */
 export function rosterNamesIn(folder: string): string[] {
   const machines = existsSync(folder) ? readdirSync(folder) : [];
-  return ['roster.json', ...machines.map((machine) => `${machine}/roster.json`)].filter((name) => existsSync(join(folder, name)));
+  return ['roster.json', ...machines.map((machine) => `${machine}/roster.json`)]
+    .filter((name) => existsSync(join(folder, name)));
 }
 
 export function readRecord(folder: string): DeploymentRecord {
@@ -56,7 +57,7 @@ export function readRecord(folder: string): DeploymentRecord {
   }
   const record = Schema.decodeUnknownOption(Schema.fromJsonString(DeploymentRecord))(textOf(content));
   if (Option.isSome(record)) return record.value;
-  throw new CommandRefused(`${file} is damaged, or of a later Orrery: remove it, and replaced files are kept as copies`);
+  throw new CommandRefused(`${file} is damaged, or of a later Orrery: remove it, and deploy again`);
 }
 
 /** Keeps the earlier content of a file beside it, and gives the copy's path. */
@@ -90,7 +91,9 @@ function changeOf(folder: string, record: DeploymentRecord, name: string, wanted
   if (found === undefined) return change;
   const versions = record.files[name] ?? [];
   if (versions.length === 0 && record.hasUnrecordedFiles && looksGenerated(name, found, wanted)) {
-    const merged = typeof wanted === 'string' ? withKeptSettings(new Map([[name, wanted]]), folder, () => textOf(found)) : undefined;
+    const merged = typeof wanted === 'string'
+      ? withKeptSettings(new Map([[name, wanted]]), folder, () => textOf(found))
+      : undefined;
     return { ...change, content: merged?.files.get(name) ?? wanted, isUnrecorded: true };
   }
   const decision = decide(name, found, wanted, versions);
@@ -99,14 +102,15 @@ function changeOf(folder: string, record: DeploymentRecord, name: string, wanted
 }
 
 const conflictsNamedMax = 5;
-const andOthers = ({ length }: readonly unknown[]): string => (length === 1 ? '' : ` and ${counted(length - 1, 'other file')}`);
+const andOthers = ({ length }: readonly unknown[]): string =>
+  (length === 1 ? '' : ` and ${counted(length - 1, 'other file')}`);
 
 function changesOf(folder: string, record: DeploymentRecord, files: ReadonlyMap<string, Content>): Change[] {
   const outcomes = [...files].map(([name, wanted]) => changeOf(folder, record, name, wanted));
   const conflicts = outcomes.filter((outcome) => typeof outcome === 'string');
   if (conflicts.length === 0) return outcomes.filter((outcome) => typeof outcome !== 'string');
-  const more = conflicts.length > conflictsNamedMax ? [`${conflicts.length - conflictsNamedMax} more conflict too`] : [];
-  const advice = 'Nothing was changed: move such files away, deploy and repeat your edits, or name another folder with --out';
+  const more = conflicts.length > conflictsNamedMax ? [`${conflicts.length - conflictsNamedMax} more files too`] : [];
+  const advice = 'Nothing was changed: move such files away, deploy and repeat your edits, or name another --out';
   throw new CommandRefused(`${[...conflicts.slice(0, conflictsNamedMax), ...more].join('; ')}. ${advice}`);
 }
 
@@ -119,7 +123,9 @@ export function changeFolder(
   for (const { name, content, isUnrecorded } of changes) {
     const version = versionOf(name, files.get(name) ?? content);
     after[name] = [version];
-    if (!isUnrecorded) during[name] = [...(during[name] ?? []).filter(({ digest }) => digest !== version.digest), version];
+    if (!isUnrecorded) {
+      during[name] = [...(during[name] ?? []).filter(({ digest }) => digest !== version.digest), version];
+    }
   }
   const save = (versions: DeploymentRecord['files']): void =>
     replaceFile(join(folder, recordName), `${JSON.stringify({ ...record, files: versions })}\n`, { flush: true });

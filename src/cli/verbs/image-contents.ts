@@ -1,4 +1,4 @@
-/** Finds the files of the project that an image needs: its packages, the scenarios' own code, and what the user includes. */
+/** Finds what an image needs of the project: its packages, the scenarios' own code, and what the user includes. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, dirname, join, posix, resolve } from 'node:path';
@@ -41,10 +41,16 @@ const isModule = (path: string): boolean => /\.[cm]?[jt]s$/u.test(path);
 
 function listed(path: string): string {
   const inImage = pathInImage(path);
-  if (inImage === '') throw new CommandRefused(`${path} is the whole project, which has secrets: name a folder within it`);
-  if (/[\p{Cc}\\]/u.test(inImage)) throw new CommandRefused(`a Dockerfile cannot name ${JSON.stringify(inImage)}: rename it`);
+  if (inImage === '') {
+    throw new CommandRefused(`${path} is the whole project, which has secrets: name a folder within it`);
+  }
+  if (/[\p{Cc}\\]/u.test(inImage)) {
+    throw new CommandRefused(`a Dockerfile cannot name ${JSON.stringify(inImage)}: rename it`);
+  }
   return isFolder(path) ? `${inImage}/` : inImage;
 }
+
+const onlyNumPy = 'The image has Python with NumPy. List other packages in requirements.txt.';
 
 export function imageContents(scenarios: readonly ImagedScenario[], { out, include = [] }: DeployFlags): FoundContents {
   const missing = include.find((path) => !existsSync(path));
@@ -58,7 +64,8 @@ export function imageContents(scenarios: readonly ImagedScenario[], { out, inclu
     .filter((path) => python !== undefined && isFile(path) && isInProject(path)).slice(0, 1).map(listed);
   const tools = [...(python === undefined ? [] : ['python3-venv']), ...(packages.needsGit ? ['git'] : [])];
   const needsCertificates = tools.length > 0 || scenarios.some(({ data }) => data.items.some(isFromHub));
-  const withheld = [...new Set([...code.secrets, ...programs.flatMap(({ left }) => left), ...wanted.flatMap(mentionedBy)])]
+  const named = [...code.secrets, ...programs.flatMap(({ left }) => left), ...wanted.flatMap(mentionedBy)];
+  const withheld = [...new Set(named)]
     .filter((path) => !wanted.some((copied) => resolve(copied) === path) && basename(path) !== 'package.json')
     .filter((path) => !include.some((given) => isInside(resolve(given), path)));
   return {
@@ -77,9 +84,10 @@ export function imageContents(scenarios: readonly ImagedScenario[], { out, inclu
     files: packages.tarballs,
     words: [
       ...packages.words,
-      ...wanted.filter((path) => !isInProject(path)).map((path) => `The image lacks ${path}: move it into the project.`),
+      ...wanted.filter((path) => !isInProject(path))
+        .map((path) => `The image lacks ${path}: move it into the project.`),
       ...withheld.map((path) => `The image lacks ${path}, which may be secret or private. --include adds it.`),
-      ...(python && requirements.length === 0 ? ['The image has Python with NumPy. List other packages in requirements.txt.'] : []),
+      ...(python && requirements.length === 0 ? [onlyNumPy] : []),
     ],
   };
 }
@@ -123,7 +131,8 @@ function mentionedBy(file: string): string[] {
 
 /** The files behind `import '#name'` and behind `require('./name')` without an extension. */
 function resolvedBy(file: string, text: string): string[] {
-  return [...text.matchAll(/\b(?:(?:from|import)\s*\(?\s*['"](?=#)|require\(\s*['"](?=[.#]))([^'"\n]+)/gu)].flatMap(([, name = '']) => {
+  const specifiers = /\b(?:(?:from|import)\s*\(?\s*['"](?=#)|require\(\s*['"](?=[.#]))([^'"\n]+)/gu;
+  return [...text.matchAll(specifiers)].flatMap(([, name = '']) => {
     try {
       return [createRequire(file).resolve(name)];
     } catch {
@@ -179,8 +188,11 @@ interface LocalPackages {
 function localPackages(): LocalPackages {
   const found: LocalPackages = { inside: [], brought: [], tarballs: new Map(), words: [], needsGit: false };
   if (isOwnRepository()) return found;
-  const lock = Option.getOrUndefined(Schema.decodeUnknownOption(LockFile)(textOf(contentOf('package-lock.json') ?? '')));
-  if (lock === undefined) found.words.push('The image installs from package-lock.json: run npm install, and deploy again.');
+  const text = textOf(contentOf('package-lock.json') ?? '');
+  const lock = Option.getOrUndefined(Schema.decodeUnknownOption(LockFile)(text));
+  if (lock === undefined) {
+    found.words.push('The image installs from package-lock.json: run npm install, and deploy again.');
+  }
   found.needsDev = lock?.packages['node_modules/orrery']?.dev === true;
   for (const { resolved = '', link = false, dev = false } of Object.values(lock?.packages ?? {})) {
     if (dev && !found.needsDev) continue;
