@@ -60,7 +60,7 @@ const swarm = (topology: string): CutNetwork => ({
 
 const inference = {
   model: 'tiny', weightsOn: [0, 1, 2], cacheTokens: 128, patience: '60s',
-  requests: [{ at: '1s', prompt: 'Mars is', tokensMax: 6 }],
+  requests: [{ at: '1s', prompt: 'Mars is', tokensMax: 6, times: 2, every: '5s' }],
 };
 const allLayers = { layers: [0, 8] };
 const placement = {
@@ -160,10 +160,26 @@ export const cutNetworks: readonly CutNetwork[] = [
   {
     name: 'inference',
     words: { nodes: { 'layer-server': 3, 'inference-client': 1 }, inference, placement, limits: { virtualTime: '2m' } },
-    goal: { kind: 'inference-timed', count: 1 }, midway: { observe: 'inference-token' },
+    goal: { kind: 'inference-timed', count: 2 }, midway: { observe: 'inference-token' },
     healsAfter: '20s',
     lasting: { 'layer-server-00': ['inference-client', 'layer-server'], 'layer-server-01': ['inference-client'] },
     healing: { 'inference-client-00': ['layer-server'] },
+  },
+  {
+    // Each server has room for half of the model, so one half has a single holder until another server moves.
+    name: 'placement',
+    words: {
+      nodes: { 'layer-server': 3, 'inference-client': 1 }, limits: { virtualTime: '2m' },
+      inference: { ...inference, cacheTokens: 64, verifyEvery: 'off', patience: '30s' },
+      devices: [{ nodes: { 'layer-server': 'all' }, memory: '1300 KiB' }],
+    },
+    goal: { kind: 'inference-timed', count: 2 }, midway: { observe: 'inference-token' }, healsAfter: '20s',
+    lasting: {
+      'layer-server-00': ['inference-client', 'layer-server'],
+      'layer-server-01': ['inference-client', 'layer-server'],
+      'layer-server-02': ['inference-client', 'layer-server'],
+    },
+    healing: {},
   },
   {
     name: 'paid-inference',
@@ -171,7 +187,7 @@ export const cutNetworks: readonly CutNetwork[] = [
       nodes: { validator: 4, 'layer-server': 3, 'inference-client': 1 }, inference, placement,
       receipts: { every: 4, credit: 16, price: 10, settleAfter: '500ms' }, limits: { virtualTime: '60s' },
     },
-    goal: { kind: 'receipt-settled', count: 1 },
+    goal: { kind: 'receipt-settled', count: 4 },
     midway: { observe: 'inference-token' }, healsAfter: '10s',
     lasting: { 'validator-00': ['layer-server', 'inference-client'] },
     healing: { 'layer-server-00': ['validator', 'inference-client'], 'inference-client-00': ['validator'] },

@@ -34,10 +34,10 @@ export type Offer = Figures & {
   readonly plan: Plan;
 };
 
-const doubtReasons = ['silent', 'refuses', 'lies', 'overdue'] as const;
+const doubtReasons = ['silent', 'refuses', 'lies', 'overdue', 'unreachable'] as const;
 export type DoubtReason = (typeof doubtReasons)[number];
 
-/** A claim that one incarnation of a server does not serve its layers. */
+/** A claim that one incarnation of a server does not serve its layers. `unreachable` means the present one. */
 export type Doubt = { readonly server: NodeId; readonly incarnation: number; readonly reason: DoubtReason };
 
 /** `sentAt` is on the asker's clock. The answer repeats it as `askedAt`, which is null when a server announces a change. */

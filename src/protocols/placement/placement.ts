@@ -50,7 +50,10 @@ function answer(turn: ServerTurn, from: NodeId, { sentAt, doubts }: LayersAsked)
   if (own !== null) turn.send(from, { kind: 'LayersOffered', askedAt: sentAt, offer: own });
   for (const { server, incarnation, reason } of doubts) {
     const offer = server === setup.self ? own : view[server]?.offer;
-    if (offer?.incarnation === incarnation) addDoubt(turn, server, offer, reason, from);
+    if (!offer) continue;
+    // It is passed on as a doubt about this incarnation, so that a restart ends it.
+    if (reason === 'unreachable') addDoubt(turn, server, offer, 'silent', from);
+    else if (offer.incarnation === incarnation) addDoubt(turn, server, offer, reason, from);
   }
 }
 

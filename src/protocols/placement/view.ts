@@ -10,6 +10,7 @@ import type { Doubt, DoubtReason, LayersOffered, Offer, PlacementMessage } from 
 import type { PlacementOptions } from './options.ts';
 import { isSameSpan, memoryOf, overlapOf } from './spans.ts';
 import type { LayerCosts, Span } from './spans.ts';
+import { missedServers } from './unreached.ts';
 import { doubtWords } from './words.ts';
 
 export type Sighting = {
@@ -40,6 +41,8 @@ export type Watch = {
   readonly doubts: readonly Doubt[];
   /** When the module needs the input `beat`. */
   readonly beatAt: Micros;
+  /** Only at a client: for how many beats it has missed each server whose layers it needs. */
+  readonly missedBeats?: Readonly<Record<NodeId, number>>;
 };
 
 export type PlacementCommand = SendCommand | ComputeCommand | RecordCommand | RejectCommand;
@@ -162,10 +165,28 @@ export function watch(turn: Turn, input: WatchInput): void {
 
 export const startWatch = (setup: WatchSetup): Watch => ({ setup, view: {}, doubts: [], beatAt: 0 });
 
+/** By then the servers have planned without one that is dead. */
+const missedBeatsMax = 2 * silentBeatsMax;
+
+function reportMissed(turn: Turn): void {
+  const { setup, view, missedBeats: before } = turn.state;
+  const missed = missedServers(setup.servers, new Map(Object.entries(view).map(([server, { offer }]) => [server, offer])));
+  if (missed.length === 0 && before === undefined) return;
+  const missedBeats = Object.fromEntries(missed.map((server) => [server, (before?.[server] ?? 0) + 1]));
+  turn.set({ missedBeats });
+  const doubts = missed
+    .filter((server) => missedBeats[server]! % missedBeatsMax === 0)
+    .map((server): Doubt => ({ server, incarnation: 0, reason: 'unreachable' }));
+  if (doubts.length === 0) return;
+  // These doubts have a frame of their own, because a server of an older release rejects it.
+  for (const server of serversOf(view)) turn.send(server, { kind: 'LayersAsked', sentAt: turn.now, doubts });
+}
+
 /** A client's step. `now` is the input's `mono`. */
 export function stepWatch(state: Watch, input: WatchInput, now: Micros): Stepped<Watch> {
   const turn = new Turn(state, now);
   watch(turn, input);
+  if (input.type === 'beat') reportMissed(turn);
   return turn;
 }
 

@@ -17,7 +17,10 @@ export function spanWords(span: Span | null): string {
   return span.to - span.from === 1 ? `layer ${span.from}` : `layers ${span.from} to ${span.to - 1}`;
 }
 
-const deeds = { silent: 'does not answer', refuses: 'refuses its steps', lies: 'answers falsely', overdue: 'does not load its span' };
+const deeds = {
+  silent: 'does not answer', refuses: 'refuses its steps', lies: 'answers falsely', overdue: 'does not load its span',
+  unreachable: 'cannot be reached',
+};
 
 export function doubtWords(server: NodeId, { serving, memoryBytes }: Offer, reason: DoubtReason, by: NodeId): string {
   const claim = `${server} offers ${memoryBytes === Number.MAX_SAFE_INTEGER ? 'any memory' : sizeWords(memoryBytes)}`;
