@@ -7,12 +7,12 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 export function withCorruptionRemark(
   finding: Finding,
   corruptions: ReadonlyMap<string, Micros> | undefined,
-  { faults, draws = 1 }: ResolvedScenario,
+  { faults, draws }: ResolvedScenario,
 ): Finding {
   if (!['fail', 'crash', 'stalled'].includes(finding.class)) return finding;
   const earlier = faults.filter(({ id }) => (corruptions?.get(id) ?? Infinity) <= finding.at);
   if (earlier.length === 0) return finding;
-  const remark = draws < 3 && earlier.some(({ drawn }) => drawn)
+  const remark = (draws ?? 1) < 3 && earlier.some(({ drawn }) => drawn)
     ? '(after chaos corrupted a datagram; with "draws: 3" it corrupts none)'
     : '(after a fault corrupted a datagram)';
   // Failures without a property are grouped by their first line, so that line stays as it is.
