@@ -199,6 +199,8 @@ export interface ProgramDefinition {
   readonly processes: number;
   /** The first request. Throws `SectionRefused`. */
   opening(input: Pick<PrepareInput, 'files' | 'gunzip'>): ProgramRequest;
+  /** Warnings about the head of the first reply, one sentence each. */
+  readonly advise?: (head: Readonly<Record<string, unknown>>) => readonly string[];
 }
 
 export interface PrepareInput {

@@ -27,6 +27,8 @@ export interface Problem {
   readonly nearest?: string;
   /** What may be written instead, as it would be in the file. */
   readonly write?: string;
+  /** The last lines that a user's program printed, which are shown below the message. */
+  readonly output?: readonly string[];
 }
 
 /** Adds a problem at a key path. */
@@ -39,7 +41,8 @@ export function problemText(problem: Problem): string {
   const path = problem.path === '' ? '' : `${problem.path}: `;
   const nearest = problem.nearest === undefined ? '' : `; did you mean "${problem.nearest}"?`;
   const write = problem.write === undefined ? '' : `; write ${problem.write}`;
-  return printable(`${place}: ${path}${problem.message}${nearest}${write}`);
+  const lines = [`${place}: ${path}${problem.message}${nearest}${write}`, ...(problem.output ?? [])];
+  return lines.map(printable).join('\n  ');
 }
 
 /** In order of line and column; flags last. */

@@ -15,12 +15,13 @@ import { headLine, programFileName } from '../kernel/programs.ts';
 import type { ProgramReply, ProgramRequest } from '../kernel/programs.ts';
 import { gunzipData } from '../platform/gunzip.ts';
 import { AnswersInFolder, answersFolder, openingKey } from '../platform/programs/kept-answers.ts';
+import { linesOf } from '../platform/programs/program-output.ts';
 import { ProgramPool, stopIdlePrograms } from '../platform/programs/program-pool.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { SectionRefused } from '../protocols/define.ts';
 import type { ProgramDefinition } from '../protocols/define.ts';
-import type { KeyPath } from './problems.ts';
+import type { KeyPath, Problem } from './problems.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 
@@ -44,6 +45,18 @@ export interface OpenOptions {
   readonly signal?: AbortSignal;
 }
 
+/** A program gave no first reply. */
+class StartFailed extends Error {
+  static override readonly name = 'StartFailed';
+  override readonly name = 'StartFailed';
+  readonly output: readonly string[];
+
+  constructor(message: string, output: readonly string[]) {
+    super(message);
+    this.output = output;
+  }
+}
+
 const trustVariable = 'ORRERY_TRUST_RUN';
 const opened = new WeakMap<Uint8Array, Program>();
 
@@ -60,6 +73,13 @@ export function namedProgram({ sections }: ResolvedScenario, registry: Registry)
 export function programOf(files: Files): Program | undefined {
   const bytes = files.get(programFileName);
   return bytes === undefined ? undefined : opened.get(bytes);
+}
+
+/** Warnings about the first reply of the program that was opened with these files. */
+export function warningsOfProgram(files: Files): readonly string[] {
+  const program = programOf(files);
+  const advice = program?.opening && program.definition.advise?.(program.opening.reply.head);
+  return (advice ?? []).map((sentence) => printable(`warning: ${sentence}`));
 }
 
 /** Why variants of a stored run cannot be made: they need answers that its folder does not have. */
@@ -97,7 +117,7 @@ export function programOfNodes(scenario: ResolvedScenario, registry: Registry, f
 /** Adds the first reply of the scenario's program to `files`, or says what is wrong. */
 export async function openProgram(
   scenario: ResolvedScenario, registry: Registry, file: string, files: Map<string, Uint8Array>, { fresh = false, signal }: OpenOptions,
-): Promise<{ readonly path: KeyPath; readonly message: string } | undefined> {
+): Promise<({ readonly path: KeyPath } & Pick<Problem, 'message' | 'output'>) | undefined> {
   const definition = namedProgram(scenario, registry);
   if (definition === undefined) return undefined;
   const folder = folderOf(scenario, file);
@@ -110,6 +130,7 @@ export async function openProgram(
     files.set(programFileName, bytes);
     return undefined;
   } catch (error) {
+    if (error instanceof StartFailed) return { path: [definition.section, definition.key], message: error.message, output: error.output };
     if (!(error instanceof SectionRefused || error instanceof FolderRefused)) throw error;
     return { path: [definition.section, ...(error instanceof SectionRefused ? error.path : [definition.key])], message: error.message };
   }
@@ -124,10 +145,10 @@ async function started(definition: ProgramDefinition, folder: string, request: P
   const answer = await pool.call(() => request, { timeoutMs, signal, log: (text) => (output = (output + text).slice(-65_536)) });
   if ('fault' in answer) {
     await stopIdlePrograms();
-    const lines = output.trimEnd().split('\n').slice(-12).map((line) => `\n  ${printable(line.slice(0, 200))}`);
+    const lines = linesOf(output).slice(-12);
     const isSilent = answer.fault.startsWith('ended with code 0');
     const advice = isSilent ? `. A ${key} must keep running and answer requests: docs/trainers.md shows how` : '';
-    throw new SectionRefused(`"${command}" ${answer.fault}${advice}${lines.length > 1 ? lines.join('') : ''}`, [key]);
+    throw new StartFailed(`"${command}" ${answer.fault}${advice}`, lines.length > 1 ? lines : []);
   }
   const { files: named } = answer.head;
   const words = Array.from(command.matchAll(/"([^"]*)"|'([^']*)'|([^\s"'=;&|<>]+)/gu), (match) => match[1] ?? match[2] ?? match[3]!);

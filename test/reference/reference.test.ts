@@ -5,6 +5,7 @@ import { systems } from '../../src/actors/systems.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import { scenarioSchema } from '../../src/scenario/words.ts';
+import { combinationsPage } from './combinations-page.ts';
 import { scenarioReference } from './scenario-reference.ts';
 import { keysOf } from './schema-keys.ts';
 
@@ -34,6 +35,10 @@ describe('docs/scenarios.md', () => {
     expect(await loadScenario({ file: 'example.yaml', text, overrides: ['faults.crash.kill.worker=10'], systems }))
       .toMatchObject({ kind: 'loaded' });
   });
+});
+
+it('docs/combinations.md is up to date (npm run reference)', () => {
+  expect(read('docs/combinations.md')).toBe(combinationsPage());
 });
 
 it.each([['README.md', 600], ['ARCHITECTURE.md', 1_200]])('%s has at most %i words', (document, limit) => {

@@ -5,6 +5,11 @@ Under Orrery, importing this package moves the protocol off standard input and o
 from . import channel  # First, before any library can print.
 from .job import Job
 from .pytorch import serve_torch
+from .seeding import seed_imports
 from .serving import serve
+from .torch_state import load_weights, weights_of
 
-__all__ = ["Job", "serve", "serve_torch"]
+__all__ = ["Job", "load_weights", "serve", "serve_torch", "weights_of"]
+
+if channel.is_under_orrery:
+    seed_imports()

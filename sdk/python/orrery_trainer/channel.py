@@ -60,7 +60,8 @@ class Channel:
 
 # The variable is removed, so that child processes, such as those of a DataLoader, keep their own output.
 _folder = os.environ.pop("ORRERY_TRAINER_SHARED", None)
-_channel = None if _folder is None else Channel(_folder)
+is_under_orrery = _folder is not None
+_channel = Channel(_folder) if is_under_orrery else None
 
 
 def open_channel():

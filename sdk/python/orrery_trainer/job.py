@@ -5,13 +5,16 @@ import math
 
 import numpy as np
 
+from .torch_state import tensor_like
 
-def split(vector, tensors):
-    """Views of a flat vector, by the name of each tensor."""
+
+def split(vector, tensors, complex_names=()):
+    """Views of a flat vector, by the name of each tensor. The last axis of a complex one holds its two parts."""
     named, at = {}, 0
     for tensor in tensors:
         size = math.prod(tensor["shape"])
-        named[tensor["name"]] = vector[at:at + size].reshape(tensor["shape"])
+        array = vector[at:at + size].reshape(tensor["shape"])
+        named[tensor["name"]] = array.view("<c8")[..., 0] if tensor["name"] in complex_names else array
         at += size
     return named
 
@@ -24,8 +27,8 @@ class Job:
     In training: `worker`, `round`, `epochs`, `batch`, `rate`, `momentum`, `optimizer`, `weight_decay`, `proximal`, `correction`.
     """
 
-    def __init__(self, head, arrays):
-        self._head, self._arrays = head, arrays
+    def __init__(self, head, arrays, untrained=(), complex_names=()):
+        self._head, self._arrays, self._untrained = head, arrays, untrained
         data = head["data"]
         self.shape, self.inputs = tuple(data["shape"]), math.prod(data["shape"])
         self.classes, self.predict, self.vocabulary = data["classes"], data["predict"], data.get("vocabulary")
@@ -44,8 +47,8 @@ class Job:
         self.steps = 0
         # The terms of the strategy that were read. Orrery refuses a training that has left one out.
         self.applied = set()
-        self._start = split(arrays["weights"].copy(), head["tensors"]) if head.get("proximal") else None
-        self._correction = split(arrays["correction"], head["tensors"]) if "correction" in arrays else None
+        self._start = split(arrays["weights"].copy(), head["tensors"], complex_names) if head.get("proximal") else None
+        self._correction = split(arrays["correction"], head["tensors"], complex_names) if "correction" in arrays else None
         self._moments = {}
 
     @property
@@ -72,6 +75,8 @@ class Job:
     def step(self, weights, gradients):
         """Moves `weights` in place by the scenario's optimiser, as torch.optim defines it, with the terms of its strategy."""
         for name, gradient in gradients.items():
+            if name in self._untrained:
+                continue
             weight = weights[name]
             if np.shape(gradient) != weight.shape:
                 raise ValueError(f"the gradient of {name} has the shape {np.shape(gradient)}, and {name} has {weight.shape}")
@@ -86,6 +91,8 @@ class Job:
             weight -= self.rate * self._direction(name, gradient)
 
     def _direction(self, name, gradient):
+        if np.iscomplexobj(gradient):
+            return self._direction((name, "real"), gradient.real) + 1j * self._direction((name, "imag"), gradient.imag)
         count, mean, square = self._moments.get(name, (1, 0, 0))
         if self.optimizer == "sgd":
             direction = mean = self.momentum * mean + gradient
@@ -100,7 +107,7 @@ class Job:
         if not self.proximal and self.correction is None:
             return
         for name, parameter in model.named_parameters():
-            if parameter.grad is not None and self.proximal:
-                parameter.grad.add_(parameter.detach() - parameter.new_tensor(self._start[name]), alpha=self.proximal)
-            if parameter.grad is not None and self.correction is not None:
-                parameter.grad.add_(parameter.new_tensor(self.correction[name]))
+            if parameter.grad is not None and self.proximal and name in self._start:
+                parameter.grad.add_(parameter.detach() - tensor_like(parameter, self._start[name]), alpha=self.proximal)
+            if parameter.grad is not None and name in (self.correction or ()):
+                parameter.grad.add_(tensor_like(parameter, self.correction[name]))

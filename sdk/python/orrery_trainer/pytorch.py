@@ -1,35 +1,37 @@
-"""A PyTorch module as a trainer. Its floating-point state dictionary is the federated model."""
+"""A PyTorch module as a trainer. Its state dictionary is the federated model."""
 import contextlib
 import math
 
-from .serving import serve
+from .serving import Server, answer_requests
+from .torch_state import TorchState
 
 
-def serve_torch(make_model, *, loss=None, train=None, evaluate=None, device="cpu", operations=None):
+def serve_torch(make_model, *, loss=None, train=None, evaluate=None, device="cpu", kinds=None, operations=None):
     """Serves the module that `make_model(job)` returns.
 
     loss(outputs, y) -> the mean loss of a batch; by default cross-entropy for classes and squared error for numbers
     train(model, job) -> {"loss": ...} replaces the training loop; `job.x`, `job.y` and `job.batches()` give tensors
     evaluate(model, job) -> {"loss": ..., "accuracy": ...} replaces the evaluation
+    kinds: by the name of a tensor, "frozen", "statistic", "variance", "counter", or "local" for one that is not federated
     """
     import torch  # Only here, so that NumPy trainers need no PyTorch.
 
     if isinstance(make_model, torch.nn.Module):
         raise TypeError("serve_torch takes a function that makes the model, so that its weights are seeded: lambda job: Net()")
-    trainer = _Trainer(torch, make_model, loss, device)
+    trainer = _Trainer(torch, make_model, loss, device, kinds or {})
 
     def trained(weights, job):
         model = trainer.load(weights, job).train()
         with _single_samples_allowed(torch, model):
             metrics = (train or trainer.train)(model, job)
-        return _weights(model), metrics
+        return trainer.state.trained_weights(weights), metrics
 
     def evaluated(weights, job):
         model = trainer.load(weights, job).eval()
         with torch.no_grad():
             return (evaluate or trainer.evaluate)(model, job)
 
-    serve(trainer.initialize, trained, evaluated, normalisation=trainer.normalisation, fixed=trainer.fixed, operations=operations)
+    answer_requests(Server(trainer.build, trained, evaluated, operations))
 
 
 @contextlib.contextmanager
@@ -55,39 +57,28 @@ def _single_samples_allowed(torch, model):
         yield
 
 
-def _weights(model):
-    return {name: value.float().cpu().numpy() for name, value in model.state_dict().items() if value.is_floating_point()}
-
-
 class _Trainer:
-    def __init__(self, torch, make_model, loss, device):
+    def __init__(self, torch, make_model, loss, device, kinds):
         self.torch, self.make_model, self.loss, self.device = torch, make_model, loss, device
-        self.model, self.counters = None, {}
-        self.normalisation, self.fixed = set(), set()
+        self.kinds, self.model, self.state, self.dtype = kinds, None, None, None
 
-    def initialize(self, job):
+    def build(self, job):
         self.torch.manual_seed(job.seed)
         model = self.make_model(job)
         if not isinstance(model, self.torch.nn.Module):
             raise TypeError(f"make_model must return a torch.nn.Module, and returned {type(model).__name__}")
         self.model = model.to(self.device)
-        state = self.model.state_dict(keep_vars=True)
-        # Integers, such as num_batches_tracked, are not averaged. Every call starts with these.
-        self.counters = {name: value.clone() for name, value in state.items() if not value.is_floating_point()}
-        weights = _weights(self.model)
-        modules = dict(self.model.named_modules(remove_duplicate=False))
-        self.normalisation.update(name for name in weights if "Norm" in type(modules.get(name.rpartition(".")[0])).__name__)
-        self.fixed.update(name for name in weights if not state[name].requires_grad)
-        return weights
+        self.state = TorchState(self.model, self.kinds)
+        dtypes = {parameter.dtype for parameter in self.model.parameters() if parameter.is_floating_point()}
+        self.dtype = dtypes.pop() if len(dtypes) == 1 else self.torch.float32
+        return self.state.first_weights(), self.state.marks
 
     def load(self, weights, job):
         torch = self.torch
-        if self.model is None:
-            self.initialize(job)
-        self.model.load_state_dict({**self.counters, **{name: torch.from_numpy(array) for name, array in weights.items()}})
+        self.state.load(weights)
         self.model.zero_grad()
-        # torch.manual_seed records a stack trace for every device that is not in use, at each call.
-        (torch.default_generator if self.device == "cpu" else torch).manual_seed(job.seed)
+        if self.device != "cpu":
+            torch.manual_seed(job.seed)
         job.x, job.y = (torch.from_numpy(array).to(self.device) for array in (job.x, job.y))
         return self.model
 
@@ -99,7 +90,7 @@ class _Trainer:
         before_last_epoch, seen = (job.epochs - 1) * math.ceil(len(job.y) / job.batch), []
         for x, y in job.batches():
             optimizer.zero_grad()
-            outputs = model(x)
+            outputs = self._forward(model, x)
             losses = self._losses(outputs, y, job)
             losses.mean().backward()
             job.adjust(model)
@@ -109,8 +100,13 @@ class _Trainer:
         return self._metrics(seen, job)
 
     def evaluate(self, model, job):
-        scored = ((model(x), y) for x, y in zip(job.x.split(job.batch), job.y.split(job.batch)))
+        scored = ((self._forward(model, x), y) for x, y in zip(job.x.split(job.batch), job.y.split(job.batch)))
         return self._metrics([(outputs, y, self._losses(outputs, y, job)) for outputs, y in scored], job)
+
+    def _forward(self, model, x):
+        """Inputs get the precision of the model, and outputs have at least that of float32."""
+        outputs = model(x.to(self.dtype) if x.is_floating_point() else x)
+        return outputs.to(self.torch.promote_types(outputs.dtype, self.torch.float32))
 
     def _losses(self, outputs, y, job):
         """One loss a sample."""

@@ -1,7 +1,6 @@
 """Answers Orrery's requests with three functions over NumPy arrays."""
 import math
 import os
-import random
 import sys
 import traceback
 import warnings
@@ -12,12 +11,14 @@ import numpy as np
 
 from .channel import open_channel
 from .job import Job, split
+from .seeding import seed_all
 
 DTYPES = {"float32": "<f4", "int32": "<i4"}
+KINDS = ("trained", "frozen", "statistic", "variance", "counter")
 METRICS = {"loss": "loss", "accuracy": "accuracy", "loss_rms": "lossRms", "steps": "steps"}
 
 
-def serve(initialize, train, evaluate, *, normalisation=(), fixed=(), operations=None):
+def serve(initialize, train, evaluate, *, normalisation=(), fixed=(), kinds=None, operations=None):
     """Serves until Orrery ends. Weights are a dict of arrays by name. An exception fails the one call.
 
     initialize(job) -> weights
@@ -25,26 +26,57 @@ def serve(initialize, train, evaluate, *, normalisation=(), fixed=(), operations
     evaluate(weights, job) -> {"loss": ..., "accuracy": ...}
 
     `normalisation` names the tensors that FedBN leaves with each worker, and `fixed` those that no optimiser moves.
+    `kinds` says more of such a tensor, by its name: "frozen", "statistic", "variance" or "counter".
     `operations` counts the floating-point operations of one sample's forward pass, from which virtual time follows.
     """
-    def answer(head, arrays):
-        job = Job(head, arrays)
-        random.seed(job.seed)
-        np.random.seed(job.seed)
-        if head["call"] == "initialize":
-            return _described(_dict(initialize(job), "initialize must return weights"), normalisation, fixed, operations)
-        weights = split(arrays["weights"], head["tensors"])
-        if head["call"] == "evaluate":
-            return _metrics(evaluate(weights, job), "evaluate"), []
-        return _trained(train(weights, job), head["tensors"], job)
+    def build(job):
+        weights = _dict(initialize(job), "initialize must return weights")
+        return weights, _marks(weights, normalisation, fixed, kinds or {})
 
+    answer_requests(Server(build, train, evaluate, operations))
+
+
+class Server:
+    """`build(job)` gives the first weights and the marks of each tensor. A process calls it before it trains or evaluates."""
+
+    def __init__(self, build, train, evaluate, operations):
+        self._build, self._train, self._evaluate, self._operations = build, train, evaluate, operations
+        self._built_for, self._untrained, self._complex = None, set(), set()
+
+    def answer(self, head, arrays):
+        origin = {"seed": head.get("seed"), "data": head["data"]}
+        if head["call"] == "initialize":
+            return _described(*self._initialize(origin), self._operations)
+        if origin != self._built_for:
+            self._initialize(origin)
+        job = Job(head, arrays, self._untrained, self._complex)
+        seed_all(job.seed)
+        weights = split(arrays["weights"], head["tensors"], self._complex)
+        if head["call"] == "evaluate":
+            return _metrics(self._evaluate(weights, job), "evaluate"), []
+        return _trained(self._train(weights, job), head["tensors"], job)
+
+    def _initialize(self, origin):
+        job = Job(origin, {})
+        seed_all(job.seed)
+        weights, marks = self._build(job)
+        for name, own in marks.items():
+            if own.get("kind", "trained") not in KINDS:
+                raise ValueError(f"the kind of {name} is {own['kind']!r}, and must be one of {', '.join(KINDS)}")
+        self._built_for = origin
+        self._untrained = {name for name in weights if not marks[name]["trainable"]}
+        self._complex = {name for name, array in weights.items() if np.iscomplexobj(array)}
+        return {name: _real(array) for name, array in weights.items()}, marks
+
+
+def answer_requests(server):
     channel = open_channel()
     channel.greet()
     memory = _Memory()
     while (request := channel.receive(memory.take)) is not None:
         head, body = request
         try:
-            reply, parts = answer(head, _arrays(head, body))
+            reply, parts = server.answer(head, _arrays(head, body))
         except Exception as error:
             traceback.print_exc()
             reply, parts = {"error": _words(error)}, []
@@ -81,16 +113,26 @@ def _dict(value, rule):
     return value
 
 
+def _real(array):
+    return np.stack([np.real(array), np.imag(array)], -1) if np.iscomplexobj(array) else array
+
+
 def _floats(array):
     return np.ascontiguousarray(array, "<f4").reshape(-1).data
 
 
-def _described(weights, normalisation, fixed, operations):
-    unknown = sorted({*normalisation, *fixed} - set(weights))
+def _marks(weights, normalisation, fixed, kinds):
+    unknown = sorted({*normalisation, *fixed, *kinds} - set(weights))
     if unknown:
-        raise ValueError(f"{unknown} are marked as normalisation or fixed, and the model has {sorted(weights)}")
-    tensors = [{"name": name, "shape": np.shape(array), "normalisation": name in normalisation, "trainable": name not in fixed}
-               for name, array in weights.items()]
+        raise ValueError(f"{unknown} are named in normalisation, fixed or kinds, and the model has {sorted(weights)}")
+    marks = {name: {"normalisation": name in normalisation, "trainable": name not in fixed} for name in weights}
+    for name, kind in kinds.items():
+        marks[name].update(kind=kind, trainable=kind == "trained")
+    return marks
+
+
+def _described(weights, marks, operations):
+    tensors = [{"name": name, "shape": np.shape(array), **marks[name]} for name, array in weights.items()]
     paths = [getattr(module, "__dict__", {}).get("__file__") for module in list(sys.modules.values())]
     reply = {"tensors": tensors, "files": sorted({os.path.relpath(path) for path in paths if _is_own(path)})}
     if operations is not None:
@@ -101,7 +143,7 @@ def _described(weights, normalisation, fixed, operations):
 def _trained(result, tensors, job):
     if not isinstance(result, tuple) or len(result) != 2:
         raise TypeError('train must return a pair: weights by name, {"loss": ...}; Orrery counts the samples itself')
-    weights = _dict(result[0], "train must return weights")
+    weights = {name: _real(array) for name, array in _dict(result[0], "train must return weights").items()}
     shapes = {tensor["name"]: tuple(tensor["shape"]) for tensor in tensors}
     if set(weights) != set(shapes):
         raise ValueError(f"train returned the weights {sorted(weights)}, and the model has {sorted(shapes)}")

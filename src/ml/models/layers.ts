@@ -82,7 +82,10 @@ function normalisation(words: LayerWords, input: Shape): Partial<Layer> {
   const tensor = (name: string, first: number): TensorDefinition => ({ name, shape, fanIn: 1, first, normalisation: true });
   const [tensors, operations] = [[tensor('weight', 1), tensor('bias', 0)], 8 * sizeOf(input)];
   if (words.kind === 'batchnorm') {
-    const statistics = [{ ...tensor('running_mean', 0), trainable: false }, { ...tensor('running_var', 1), trainable: false }];
+    const statistics = [
+      { ...tensor('running_mean', 0), trainable: false, kind: 'statistic' },
+      { ...tensor('running_var', 1), trainable: false, kind: 'variance' },
+    ] as const;
     return { groups: channels, tensors: [...tensors, ...statistics], operations };
   }
   const groups = words.kind === 'layernorm' ? sizeOf(input) / sizeOf(shape) : words.count('groups');

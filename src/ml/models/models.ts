@@ -68,14 +68,22 @@ export const LayersModel = Schema.Struct({
 });
 export type LayersModel = typeof LayersModel.Type;
 
+/** A variance is a statistic that is never negative. tensor-kinds.ts has the rules of each kind. */
+export const TensorKind = Schema.Literals(['trained', 'frozen', 'statistic', 'variance', 'counter']);
+
 /** A tensor of a model that Orrery does not compute itself. */
 export const ListedTensor = Schema.Struct({
   name: Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(256)),
   shape: Schema.Array(size(100_000_000)).check(Schema.isMaxLength(8)),
   /** True where it belongs to a normalisation layer, which FedBN keeps with the worker. */
   normalisation: Schema.optionalKey(Schema.Boolean),
-  /** False if the optimiser does not update it, as with running statistics. */
+  /** False if the optimiser does not update it, as with running statistics. `kind` says more. */
   trainable: Schema.optionalKey(Schema.Boolean),
+  kind: Schema.optionalKey(TensorKind),
+  /** The tensor of a trainer to which this one is tied, and whose values it always has. */
+  sameAs: Schema.optionalKey(Schema.String),
+  /** True where a trainer keeps its own values if a request lacks the tensor, so that a model file may lack it too. */
+  optional: Schema.optionalKey(Schema.Boolean),
 });
 export type ListedTensor = typeof ListedTensor.Type;
 
@@ -130,6 +138,11 @@ function convolutionTensors(layer: string, channels: number, filters: number): T
   ];
 }
 
+function definitionOfListed(tensor: ListedTensor): TensorDefinition {
+  const isUntrained = (tensor.kind ?? 'trained') !== 'trained' || tensor.sameAs !== undefined;
+  return { ...tensor, ...(isUntrained && { trainable: false }), fanIn: sizeOf(tensor.shape.slice(1)) };
+}
+
 function definitionsOf(model: Model): TensorDefinition[] {
   switch (model.name) {
     case 'mlp':
@@ -149,7 +162,7 @@ function definitionsOf(model: Model): TensorDefinition[] {
       return tensorsOfLayers(model);
     case 'file':
     case 'process':
-      return model.tensors.map((tensor) => ({ ...tensor, fanIn: sizeOf(tensor.shape.slice(1)) }));
+      return model.tensors.map(definitionOfListed);
     case 'bowl':
       return [{ name: 'position', shape: [model.dimensions], fanIn: 1 }];
   }

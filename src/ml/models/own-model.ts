@@ -13,7 +13,9 @@ import { streamOf } from '../streams.ts';
 import type { BatchLoss, Objective } from '../training/objective.ts';
 import { parametersMax, sizeOf } from './layers.ts';
 import { ModelRefused } from './model-refused.ts';
-import { FileModel, ListedTensor, parameterCount, tensorsOf } from './models.ts';
+import { FileModel, ListedTensor, parameterCount, TensorKind, tensorsOf } from './models.ts';
+import type { Range } from './tensor-kinds.ts';
+import { faultOfTensors } from './tensor-kinds.ts';
 
 /** The description of the data that a model receives. */
 export interface DataShape {
@@ -36,7 +38,7 @@ export interface Batch extends DataShape {
   readonly y: Float32Array;
 }
 
-export interface FirstTensor extends Omit<ListedTensor, 'name'> {
+export interface FirstTensor extends Omit<ListedTensor, 'name' | 'sameAs' | 'optional'> {
   /** Row-major. */
   readonly values: ArrayLike<number>;
 }
@@ -53,7 +55,7 @@ export interface Prediction {
 export interface Gradients<Name extends string = string> extends Prediction {
   /** The gradient of `loss` with respect to each trainable tensor. */
   readonly gradients: Readonly<Partial<Record<Name, ArrayLike<number>>>>;
-  /** New values of tensors that are not trainable. */
+  /** New values of statistics and counters. */
   readonly statistics?: Readonly<Partial<Record<Name, ArrayLike<number>>>>;
 }
 
@@ -124,11 +126,16 @@ function firstTensors(model: Source, seed: number): Fields {
 export function fileModelOf(source: Source, seed: number): FileModel {
   const form = 'such as { weight: { shape: [10, 784], values } }';
   const tensors = Object.entries(firstTensors(source, seed)).map(([name, given]) => {
-    const { shape, trainable = true, normalisation = false } = fieldsOf(given);
-    const tensor: unknown = { name, shape, trainable, normalisation };
+    const { shape, kind, trainable = (kind ?? 'trained') === 'trained', normalisation = false } = fieldsOf(given);
+    if (kind !== undefined && !Schema.is(TensorKind)(kind)) {
+      refuseFile(source, `firstWeights: the kind of "${name}" must be one of ${TensorKind.literals.join(', ')}`);
+    }
+    const tensor: unknown = { name, shape, trainable, normalisation, ...(kind !== undefined && { kind }) };
     return Schema.is(ListedTensor)(tensor) ? tensor : refuseFile(source, `firstWeights must return tensors, ${form}; "${name}" is none`);
   });
   if (!Schema.is(FileModel.fields.tensors)(tensors)) refuseFile(source, `firstWeights must return 1 to 4,096 tensors, ${form}`);
+  const fault = faultOfTensors(tensors);
+  if (fault !== undefined) refuseFile(source, `firstWeights: ${fault}`);
   const parameters = tensors.reduce((sum, { shape }) => sum + sizeOf(shape), 0);
   if (parameters > parametersMax) {
     refuseFile(source, `it has ${grouped(parameters)} parameters; at most ${grouped(parametersMax)} are possible`);
@@ -179,18 +186,37 @@ function lossOf(model: FileModel, name: string, answer: Fields, { labels, target
   return { lossSum: loss * samples.length, ...(targets === undefined ? { correct } : { correct: 0, squaredError }) };
 }
 
+function differ(before: Float32Array, after: Float32Array, { offset, length }: Range): boolean {
+  for (let at = offset; at < offset + length; at += 1) {
+    if (before[at] !== after[at] && !Number.isNaN(before[at])) return true;
+  }
+  return false;
+}
+
 export function ownObjective(model: FileModel, data: Dataset): Objective {
   const tensors = tensorsOf(model);
+  // Statistics may be updated in place.
+  const guarded = { evaluate: tensors, gradients: tensors.filter(({ trainable, kind }) => trainable !== false || kind === 'frozen') };
   const named = (weights: Float32Array): Weights =>
     Object.fromEntries(tensors.map(({ name, offset, length }) => [name, weights.subarray(offset, offset + length)]));
+  const callWith = (name: 'gradients' | 'evaluate', weights: Float32Array, batch: Batch, ...random: [] | [() => number]): Fields => {
+    const before = weights.slice();
+    const answer = call(model, name, named(weights), batch, ...random);
+    const changed = guarded[name].find((tensor) => differ(before, weights, tensor));
+    if (changed !== undefined) refuseFile(model, `${name} changes the weights "${changed.name}"; only the optimiser may move them`);
+    return answer;
+  };
   return {
     evaluate: (weights, samples) =>
-      lossOf(model, 'evaluate', call(model, 'evaluate', named(weights), batchOf(model, data, samples)), data, samples),
+      lossOf(model, 'evaluate', callWith('evaluate', weights, batchOf(model, data, samples)), data, samples),
     gradient(weights, samples, into, random) {
-      const answer = call(model, 'gradients', named(weights), batchOf(model, data, samples), random);
+      const answer = callWith('gradients', weights, batchOf(model, data, samples), random);
       const loss = lossOf(model, 'gradients', answer, data, samples);
       const [gradients, statistics] = [fieldsOf(answer['gradients']), fieldsOf(answer['statistics'])];
-      for (const { name, offset, length, trainable } of tensors) {
+      for (const { name, offset, length, trainable, kind } of tensors) {
+        if (kind === 'frozen' && Object.hasOwn(statistics, name)) {
+          refuseFile(model, `gradients returns statistics of "${name}", which is frozen; give it the kind statistic`);
+        }
         if (trainable !== false) into.set(numbersOf(model, gradients[name], length, `the gradients of "${name}"`), offset);
         else if (name in statistics) weights.set(numbersOf(model, statistics[name], length, `the statistics of "${name}"`), offset);
       }

@@ -11,6 +11,7 @@ import { TaskRefused } from '../../kernel/tasks.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { layersOf } from '../models/layers.ts';
 import type { Model } from '../models/models.ts';
+import { isStatistic, untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { optimizerOf } from '../training/optimizer.ts';
 import type { TrainingOptions, TrainingResult } from '../training/training.ts';
 import { clipUnits, loadClippedSum } from './clipped-sum.ts';
@@ -39,8 +40,8 @@ export function whyNotPrivate(model: Model): string | undefined {
   if (model.name === 'layers' && layersOf(model).some(({ kind }) => kind === 'batchnorm')) {
     return 'batchnorm mixes the examples of a batch, and its running statistics get no noise; use layernorm or groupnorm';
   }
-  const kept = model.name === 'file' ? model.tensors.find(({ trainable }) => trainable === false) : undefined;
-  return kept && `the tensor "${kept.name}" is not trainable, and running statistics get no noise; make it trainable, or remove it`;
+  const statistic = untrainedTensorsOf(model).find(isStatistic);
+  return statistic && `dp-sgd adds no noise to running statistics, such as "${statistic.name}"; remove them, or use dp-fedavg`;
 }
 
 /** Masks are keyed by row, so that one person's presence does not change those of the others. */
@@ -66,7 +67,7 @@ export function trainPrivately(
   const loaded = loadClippedSum(model, weights, shard, options, privacy);
   const { memory } = loaded;
   try {
-    const move = optimizerOf(loaded, [], weights, options);
+    const move = optimizerOf(loaded, untrainedTensorsOf(model), weights, options);
     const dropout = dropoutKey(entropy);
     for (let step = 0; step < steps; step += 1) {
       const sums = loaded.sumOf(poissonSample(persons, samplingRate, entropy), numberedKey(dropout, step, 0));

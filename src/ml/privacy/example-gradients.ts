@@ -8,10 +8,11 @@ import type { DrawKey } from '../../kernel/draws.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { ModelRefused } from '../models/model-refused.ts';
-import type { Model, ProcessModel } from '../models/models.ts';
+import type { FileModel, Model, ProcessModel } from '../models/models.ts';
 import { networkOf } from '../models/network.ts';
 import type { Network } from '../models/network.ts';
 import { ownObjective } from '../models/own-model.ts';
+import { untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { streamOf } from '../streams.ts';
 import { bytesOf } from '../training/convolution-stage.ts';
 import { doubleBytes, floatBytes } from '../training/kernel-memory.ts';
@@ -19,7 +20,7 @@ import { columnsFor, KernelNetwork } from '../training/kernel-network.ts';
 import { loadLayers } from '../training/layer-network.ts';
 import { batchLoss, defaultLoss } from '../training/losses.ts';
 import { loadObjective } from '../training/objective.ts';
-import type { LoadedModel } from '../training/objective.ts';
+import type { LoadedModel, Objective } from '../training/objective.ts';
 
 /** The most rows that are computed at once. */
 export const chunkRows = 128;
@@ -42,8 +43,21 @@ export function loadExampleGradients(
 ): ExampleGradients {
   const data = present(shard, `the shard of model ${model.name}`);
   if (model.name === 'layers') return rowByRow(loadLayers(model, weights, data, 1), weights.length);
-  if (model.name === 'file') return rowByRow(loadObjective(ownObjective(model, data), weights), weights.length);
+  if (model.name === 'file') return rowByRow(loadObjective(forgetfulObjective(model, data, weights), weights), weights.length);
   return byOuterProducts(networkOf(model), weights, data);
+}
+
+/** Undoes what a row did to untrained tensors. It would otherwise reach the update, and other rows' gradients, without noise. */
+function forgetfulObjective(model: FileModel, data: Dataset, start: Float32Array): Objective {
+  const [objective, untrained] = [ownObjective(model, data), untrainedTensorsOf(model)];
+  return {
+    ...objective,
+    gradient(weights, samples, into, random) {
+      const loss = objective.gradient(weights, samples, into, random);
+      for (const { offset, length } of untrained) weights.set(start.subarray(offset, offset + length), offset);
+      return loss;
+    },
+  };
 }
 
 function rowByRow(loaded: LoadedModel, count: number): ExampleGradients {

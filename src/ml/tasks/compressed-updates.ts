@@ -2,7 +2,7 @@
  * Compressed updates: which coordinates travel in which form, the task that compresses one, and how its receiver reads it.
  *
  * Each vector of an update is its trainable tensors, compressed as one vector, and then its running statistics as float32: a
- * quantised variance could turn negative. Personal tensors that are not averaged are left out, so that they stay 0 under every method.
+ * quantised variance could turn negative. Frozen tensors, and personal ones that are not averaged, are left out and stay 0.
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
@@ -10,11 +10,12 @@ import { concatBytes } from '../../kernel/bytes.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import type { TaskContext } from '../../kernel/tasks.ts';
-import {
-  compress, compressedBytes, Compression, CompressionRefused, compressWithFeedback, decompress,
-} from '../compression/compression.ts';
-import { Model, parameterCount } from '../models/models.ts';
-import { Strategy, strategyTensorsOf } from '../strategies/strategy.ts';
+import { compress, Compression, CompressionRefused, compressWithFeedback } from '../compression/compression.ts';
+import type { Piece } from '../compression/pieces.ts';
+import { bytesOfPieces, decompressPieces, gather, pieceOf, scatter } from '../compression/pieces.ts';
+import { Model, parameterCount, tensorsOf } from '../models/models.ts';
+import { isNeverSent } from '../models/tensor-kinds.ts';
+import { Strategy } from '../strategies/strategy.ts';
 import { streamOf } from '../streams.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { Blob, Round, Seed } from './task-inputs.ts';
@@ -30,41 +31,15 @@ export interface UpdateForm {
 /** Estimated floating-point operations for each coordinate. */
 export const operationsOfCoding = { compress: 12, decompress: 3 } as const;
 
-/** Some tensors of a vector, which travel together. */
-interface Piece {
-  readonly method: Compression | null;
-  readonly tensors: readonly { readonly offset: number; readonly length: number }[];
-  readonly length: number;
-  readonly bytes: number;
-}
-
 const vectorsOf = ({ strategy }: UpdateForm): number => strategy?.updateVectors ?? 1;
 
 function piecesOf({ model, strategy }: UpdateForm, compression: Compression): [trainable: Piece, statistics: Piece] {
   const withheld = strategy === undefined || strategy.averagePersonal ? [] : strategy.personal;
-  const sent = strategyTensorsOf(model).filter(({ name }) => !withheld.includes(name));
-  const piece = (method: Compression | null): Piece => {
-    const tensors = sent.filter(({ trainable }) => trainable === (method !== null));
-    const length = tensors.reduce((sum, tensor) => sum + tensor.length, 0);
-    return { method, tensors, length, bytes: compressedBytes(method, length) };
-  };
-  return [piece(compression), piece(null)];
-}
-
-function gather({ tensors, length }: Piece, vector: Float32Array): Float32Array {
-  const values = new Float32Array(length);
-  let at = 0;
-  for (const tensor of tensors) {
-    values.set(vector.subarray(tensor.offset, tensor.offset + tensor.length), at);
-    at += tensor.length;
-  }
-  return values;
-}
-
-function scatter({ tensors }: Piece, values: Float32Array, into: Float32Array): Float32Array {
-  let at = 0;
-  for (const { offset, length } of tensors) into.set(values.subarray(at, (at += length)), offset);
-  return into;
+  const sent = tensorsOf(model).filter((tensor) => !withheld.includes(tensor.name) && !isNeverSent(tensor));
+  return [
+    pieceOf(compression, sent.filter(({ trainable }) => trainable !== false)),
+    pieceOf(null, sent.filter(({ trainable }) => trainable === false)),
+  ];
 }
 
 /** The length of every well-formed update. */
@@ -83,9 +58,7 @@ export function updateOrFault(form: UpdateForm, ref: BlobRef, what: string, cont
   const joined = new Float32Array(vectorsOf(form) * length);
   try {
     for (let first = 0, at = 0; first < joined.length; first += length) {
-      for (const piece of pieces) {
-        scatter(piece, decompress(piece.method, bytes.subarray(at, (at += piece.bytes)), piece.length), joined.subarray(first));
-      }
+      decompressPieces(pieces, bytes.subarray(at, (at += bytesOfPieces(pieces))), joined.subarray(first));
     }
   } catch (error) {
     if (error instanceof CompressionRefused) return error.message;

@@ -16,6 +16,7 @@ import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { coordinateMax, isMergeable } from '../merging/merge.ts';
 import { tensorsOf } from '../models/models.ts';
 import { quadraticSamplesPerWorker } from '../models/quadratic.ts';
+import { encodeDifference, untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { Answer } from '../strategies/checks.ts';
 import type { BeforeTraining } from '../strategies/definition.ts';
 import type { Hyperparameters } from '../strategies/schedules.ts';
@@ -168,7 +169,7 @@ export function finishTraining(input: Input, begun: BegunTraining, trained: Trai
   const { strategy, measure } = input;
   const { loss, steps, accuracy, lossRms, carried } = trained;
   const sent = strategy === undefined
-    ? { update: context.write(bytesOfFloats(changeSince(begun.weights, trained.weights))) }
+    ? { update: context.write(bytesOfFloats(changeSince(input, begun.weights, trained.weights))) }
     : updateByStrategy(strategy, input, begun, trained, context);
   const optimizerState = carried === undefined ? null : { moments: writeVectors(carried.moments, context), steps: carried.steps };
   const result = { samples: begun.samples, loss, ...sent, ...(input.optimizerState !== undefined && { optimizerState }) };
@@ -183,9 +184,10 @@ export function finishTraining(input: Input, begun: BegunTraining, trained: Trai
 /** The quadratic model also trains on machines without SIMD. */
 const hasSimd = kernelsRunHere();
 
-/** after − before, in float32; refused where a merge would refuse it. */
-function changeSince(before: Float32Array, after: Float32Array): Float32Array {
+/** after − before as an update, in float32; refused where a merge would refuse it. */
+function changeSince({ model }: Input, before: Float32Array, after: Float32Array): Float32Array {
   const update = hasSimd ? differenceOf(after, before) : after.map((value, index) => value - before[index]!);
+  encodeDifference(untrainedTensorsOf(model), update);
   if (hasSimd && isMergeable(greatestMagnitudeOf(update))) return update;
   const index = update.findIndex((coordinate) => !isMergeable(coordinate));
   if (index < 0) return update;
@@ -201,7 +203,7 @@ function updateByStrategy(
   const after = trained.weights.slice();
   if (strategy.averagePersonal) limitStatistics(tensorsOf(input.model), shared, after);
   else for (const { offset, length } of personal) after.set(shared.subarray(offset, offset + length), offset);
-  const { sent, state } = afterTraining(strategy, input, begun, { ...trained, change: changeSince(shared, after) }, context);
+  const { sent, state } = afterTraining(strategy, input, begun, { ...trained, change: changeSince(input, shared, after) }, context);
   const own = personal.map(({ offset, length }) => trained.weights.subarray(offset, offset + length));
   if (!own.every((values) => values.every(Number.isFinite))) {
     throw new TaskRefused('training diverged: personal layers hold numbers that are not finite; lower the learning rate');

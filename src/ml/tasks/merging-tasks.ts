@@ -16,6 +16,7 @@ import { addInPlace, applySum, faultOfDelta, meanOf, requireMergeable, sumUpdate
 import type { DeltaFault, PartialSum, WeightedUpdate } from '../merging/merge.ts';
 import { parameterCount } from '../models/models.ts';
 import type { Model } from '../models/models.ts';
+import { settleModel } from '../models/tensor-kinds.ts';
 import { refusalOf } from '../rules/aggregation-rule.ts';
 import type { RobustRule } from '../rules/aggregation-rule.ts';
 import { operationsOfCoding, readUpdate, updateOrFault } from './compressed-updates.ts';
@@ -108,7 +109,9 @@ function sumOfFit(updates: WeightedUpdate[], dimensions: number): ReturnType<typ
 /** The model after the mean update of a sum. */
 export function applyMean(input: StepInput, sum: PartialSum, context: TaskContext): NextModel {
   if (input.strategy !== undefined) return stepServer(input.strategy, input, meanOf(sum), sum.samples, context);
-  return { weights: context.write(bytesOfFloats(applySum(readVector(input.model, input.weights, 'weights', context), sum))) };
+  const before = readVector(input.model, input.weights, 'weights', context);
+  const after = settleModel(input.model, before, applySum(before, sum), () => meanOf(sum));
+  return { weights: context.write(bytesOfFloats(after)) };
 }
 
 /** Applies a robust rule's aggregate to the model. Throws `UpdateRefused` for an unmergeable update. */
@@ -119,7 +122,8 @@ export function applyRule(
   const weights = readVector(model, input.weights, 'weights', context);
   if (strategy === undefined) {
     const change = aggregateByRule(rule, input, updates, context);
-    return { weights: context.write(bytesOfFloats(weights.map((weight, index) => weight + change[index]!))) };
+    const after = weights.map((weight, index) => weight + change[index]!);
+    return { weights: context.write(bytesOfFloats(settleModel(model, weights, after, () => change))) };
   }
   const aggregate = new Float64Array(lengthOf(input));
   const changes = updates.map((update) => ({ ...update, delta: update.delta.subarray(0, weights.length) }));

@@ -8,14 +8,15 @@ import { faultOfDelta, requireMergeable } from '../merging/merge.ts';
 import type { WeightedUpdate } from '../merging/merge.ts';
 import { forwardOperations, parameterCount } from '../models/models.ts';
 import type { Model } from '../models/models.ts';
+import { clearRanges, isNeverSent, untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { aggregateUpdates, hasBuckets } from '../rules/aggregation-rule.ts';
 import type { RobustRule, RuleAids } from '../rules/aggregation-rule.ts';
-import { coordinateMedian } from '../rules/coordinate-median.ts';
 import { runOwnRule } from '../rules/own-rule.ts';
 import { aggregationWork } from '../rules/rule-work.ts';
 import { trimmedMean } from '../rules/trimmed-mean.ts';
+import { aggregateBeside, scalesUpdates, unmovedRanges, withoutRanges } from '../rules/untrained-tensors.ts';
 import { hyperparametersOf } from '../strategies/schedules.ts';
-import { clearTensors, personalTensorsOf, strategyTensorsOf } from '../strategies/strategy.ts';
+import { clearTensors, personalTensorsOf } from '../strategies/strategy.ts';
 import type { Strategy } from '../strategies/strategy.ts';
 import { streamOf } from '../streams.ts';
 import { trainLocally } from '../training/local-training.ts';
@@ -59,14 +60,6 @@ export function aggregateReports({ name, byzantine }: RobustRule, reports: reado
   return trimmedMean(reports, isUntold ? most : Math.min(byzantine, most));
 }
 
-/**
- * Whether a rule scales updates by their norms. It must not see running statistics: they can be far larger than the rest, and
- * point the same way for a worker that learns from wrong labels.
- */
-function scalesUpdates({ name, preAggregate = [] }: RobustRule): boolean {
-  return ['fltrust', 'signguard', 'centered-clipping'].includes(name) || preAggregate.some((step) => step.name === 'arc');
-}
-
 /** Binds a rule to one round's inputs. An adversary that simulates the rule uses its own random numbers, not the committee's. */
 export function ruleOfRound(
   rule: RobustRule, input: RuleInput, context: TaskContext, user: 'committee' | 'adversary',
@@ -75,9 +68,9 @@ export function ruleOfRound(
   const weights = readVector(model, input.weights, 'weights', context);
   const before = input.before === null ? undefined : readVector(model, input.before, 'weights before', context);
   const lastAggregate = input.lastAggregate ?? before?.map((earlier, index) => weights[index]! - earlier);
-  const hidden = scalesUpdates(rule) ? strategyTensorsOf(model).filter(({ trainable }) => !trainable) : [];
-  const shown = (vector: Float32Array): Float32Array => (hidden.length === 0 ? vector : clearTensors(vector.slice(), hidden));
-  const root = rule.name === 'fltrust' ? shown(rootUpdateOf(rule, input, weights, context)) : undefined;
+  const untrained = untrainedTensorsOf(model);
+  const hidden = untrained.filter((tensor) => scalesUpdates(rule) || isNeverSent(tensor) || tensor.kind === 'counter');
+  const root = rule.name === 'fltrust' ? rootUpdateOf(rule, input, weights, context) : undefined;
   const key = numberedKey(childKey(childKey(seedKey(rule.seed ?? 0, 0), 'aggregate'), user), round);
   return (updates) => {
     const stream = streamOf(key);
@@ -87,11 +80,10 @@ export function ruleOfRound(
       senders: hasBuckets(rule) ? [] : updates.map(({ worker, samples }) => ({ worker, samples })),
     });
     const aids = { stream, root, own, trusted: trusted < 0 ? undefined : trusted };
-    const aggregate = aggregateUpdates(rule, updates.map(({ delta }) => shown(delta)), lastAggregate && shown(lastAggregate), aids);
-    for (const { offset, length } of hidden) {
-      aggregate.set(coordinateMedian(updates.map(({ delta }) => delta.subarray(offset, offset + length))), offset);
-    }
-    return aggregate;
+    const deltas = updates.map(({ delta }) => delta);
+    const centre = lastAggregate && withoutRanges(lastAggregate, hidden);
+    const aggregate = aggregateBeside(hidden, deltas, (shown) => aggregateUpdates(rule, shown, centre, aids));
+    return withoutRanges(aggregate, unmovedRanges(untrained, deltas, rule.byzantine));
   };
 }
 
@@ -102,7 +94,7 @@ function rootUpdateOf(
   const { model, strategy, round = 1 } = input;
   const data = model.name === 'bowl' ? null : readDataset(model, root.data, 'root data set', context);
   const trained = trainLocally(model, weights, data, { ...hyperparametersOf(root, round), seed, round, worker: 'root' });
-  const update = trained.weights.map((weight, index) => weight - weights[index]!);
+  const update = clearRanges(trained.weights.map((weight, index) => weight - weights[index]!), untrainedTensorsOf(model));
   if (faultOfDelta(update) !== undefined) throw new TaskRefused('FLTrust: training on the root data set diverged; lower the learning rate');
   return strategy === undefined || strategy.averagePersonal ? update : clearTensors(update, personalTensorsOf(strategy, model));
 }

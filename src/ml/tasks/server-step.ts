@@ -4,9 +4,10 @@ import { TaskRefused } from '../../kernel/tasks.ts';
 import type { TaskContext } from '../../kernel/tasks.ts';
 import { bytesOfFloats } from '../floats.ts';
 import type { Model } from '../models/models.ts';
+import { settleModel } from '../models/tensor-kinds.ts';
 import { Answer } from '../strategies/checks.ts';
 import type { ServerStep } from '../strategies/definition.ts';
-import { clearTensors, definitionOf, exemptTensorsOf, namedState, strategyTensorsOf } from '../strategies/strategy.ts';
+import { clearTensors, definitionOf, exemptTensorsOf, namedState, personalTensorsOf, strategyTensorsOf } from '../strategies/strategy.ts';
 import type { Strategy } from '../strategies/strategy.ts';
 import { readVector } from './task-blobs.ts';
 import { readVectors, writeVectors } from './vector-blobs.ts';
@@ -52,16 +53,18 @@ export function stepServer(
     weights: before.slice(),
     update: clearTensors(aggregate.slice(0, before.length), exempt),
     report: strategy.updateVectors === 1 ? new Float64Array(before.length) : clearTensors(aggregate.slice(before.length), exempt),
-    share: Math.min(1, samples / strategy.samples),
+    share: strategy.share ?? Math.min(1, samples / strategy.samples),
   };
   const answer = new Answer(`strategy ${strategy.name}: serverStep`, strategyTensorsOf(model), ['weights', 'state'], () =>
     (definition.serverStep ?? plainStep).call(definition, step));
   const weights = answer.vector('weights');
   // Exempt tensors are averaged or left alone: momentum on a running variance could make it negative.
-  for (const { name, offset, length } of exempt) {
-    const isAveraged = strategy.averagePersonal || !strategy.personal.includes(name);
-    for (let index = offset; index < offset + length; index += 1) weights[index] = before[index]! + (isAveraged ? aggregate[index]! : 0);
+  const withheld = strategy.averagePersonal ? [] : personalTensorsOf(strategy, model);
+  const change = withheld.length === 0 ? aggregate : clearTensors(aggregate.slice(), withheld);
+  for (const { offset, length } of exempt) {
+    for (let index = offset; index < offset + length; index += 1) weights[index] = before[index]! + change[index]!;
   }
+  settleModel(model, before, weights, () => change);
   const kept = answer.state(names, state);
   if (strategy.stateVectors > names.length) kept.push(new Float32Array(aggregate.subarray(0, before.length)));
   return {

@@ -71,6 +71,6 @@ export const evaluateTask = defineLearningTask({
   run({ model, weights, test, seed }, context) {
     const parameters = readVector(model, weights, 'weights', context);
     if (model.name === 'bowl') return { ...evaluateQuadratic(parameters, seed) };
-    return { ...evaluateLocally(model, parameters, readDataset(model, test, 'test set', context)) };
+    return { ...evaluateLocally(model, parameters, readDataset(model, test, 'test set', context), seed) };
   },
 });

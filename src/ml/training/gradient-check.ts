@@ -113,9 +113,6 @@ export function checkOwnModel(model: FileModel, data: Dataset, seed: number): vo
       const loss = name === 'evaluate'
         ? objective.evaluate(weights, samples)
         : objective.gradient(weights, samples, gradient, streamFor(name));
-      const changed = tensors.find(({ offset, length, trainable }) =>
-        (trainable !== false || name === 'evaluate') && !areEqual(weights.subarray(offset, offset + length), start.subarray(offset)));
-      if (changed !== undefined) refuseFile(model, `${name} changes the weights "${changed.name}"; only the optimiser may move them`);
       return { loss: JSON.stringify(loss), gradient };
     };
     const [one, other] = [answer(), answer()];

@@ -29,8 +29,8 @@ export function trainLocally(model: Model, weights: Float32Array, shard: Dataset
 }
 
 /** Accuracy and mean loss of `weights`. The data must not be empty. */
-export function evaluateLocally(model: DataModel, weights: Float32Array, data: Dataset): Evaluation {
-  if (model.name === 'process') return evaluateByProcess(model, weights, data);
+export function evaluateLocally(model: DataModel, weights: Float32Array, data: Dataset, seed?: number): Evaluation {
+  if (model.name === 'process') return evaluateByProcess(model, weights, data, seed);
   if (model.name === 'layers') {
     const { memory, evaluate } = loadLayers(model, weights, data, evaluationBatch);
     try {

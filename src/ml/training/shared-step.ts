@@ -1,5 +1,6 @@
 /** The step that all peers of a swarm take from the mean of their updates. It is deterministic, so they keep the same weights. */
 import type { PlacedTensor } from '../models/models.ts';
+import { settleTensors } from '../models/tensor-kinds.ts';
 import { KernelMemory } from './kernel-memory.ts';
 import { optimizerOf } from './optimizer.ts';
 import type { OptimizerOptions, OptimizerState } from './optimizer.ts';
@@ -26,6 +27,7 @@ export function takeSharedStep(
   for (const { offset, length } of statistics) {
     for (let at = offset; at < offset + length; at += 1) after.weights[at] = before.weights[at]! + update[at]!;
   }
+  settleTensors(tensors, before.weights, after.weights, update);
   return after;
 }
 

@@ -9,7 +9,9 @@ import { TaskRefused } from '../../kernel/tasks.ts';
 import { featuresPerSample, normalisedPixels } from '../data/dataset.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { floatsOfBytes } from '../floats.ts';
+import { sizeOf } from '../models/layers.ts';
 import { parameterCount, ProcessModel, tensorsOf } from '../models/models.ts';
+import { faultOfTensors, untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import type { Evaluation } from './evaluation.ts';
 import { limitStatistics } from './training.ts';
 import type { TrainingOptions, TrainingResult } from './training.ts';
@@ -28,20 +30,28 @@ const Trained = Schema.Struct({
 export const initializeRequest = (data: Dataset, seed: number): ProgramRequest =>
   ({ head: { call: 'initialize', seed, data: aboutData(data) }, body: [] });
 
-/** The model that a trainer has described, and its first weights in name order. Throws `TaskRefused`. */
-export function initializedModel(reply: ProgramReply, data: Dataset): { readonly model: ProcessModel; readonly weights: Float32Array } {
+/**
+ * The model that a trainer has described, and its first weights in name order. Optional tensors that are not among those of an
+ * `earlier` model file stay with the trainer. Throws `TaskRefused`.
+ */
+export function initializedModel(
+  reply: ProgramReply, data: Dataset, earlier?: ReadonlySet<string>,
+): { readonly model: ProcessModel; readonly weights: Float32Array } {
   const who = 'the trainer';
   const described = checked(Initialized, reply, who);
-  const model: ProcessModel = { name: 'process', ...described, inputs: featuresPerSample(data), classes: data.classes };
-  const placed = new Map(tensorsOf(model).map((tensor) => [tensor.name, tensor]));
-  if (placed.size < model.tensors.length) throw new TaskRefused(`${who} gave two tensors the same name`);
-  const given = weightsOf(reply, model, who);
-  const weights = new Float32Array(given.length);
+  const whole: ProcessModel = { name: 'process', ...described, inputs: featuresPerSample(data), classes: data.classes };
+  const names = new Set(whole.tensors.map(({ name }) => name));
+  if (names.size < whole.tensors.length) throw new TaskRefused(`${who} gave two tensors the same name`);
+  const model = { ...whole, tensors: whole.tensors.filter(({ name, optional }) => !optional || (earlier ?? names).has(name)) };
+  const fault = faultOfTensors(model.tensors);
+  if (fault !== undefined) throw new TaskRefused(`${who} gave wrong tensors: ${printable(fault)}`);
+  const given = weightsOf(reply, whole, who);
+  const offsets = new Map(tensorsOf(model).map(({ name, offset }) => [name, offset]));
+  const weights = new Float32Array(parameterCount(model));
   let at = 0;
-  for (const { name } of model.tensors) {
-    const { offset, length } = placed.get(name)!;
-    weights.set(given.subarray(at, at + length), offset);
-    at += length;
+  for (const { name, shape } of whole.tensors) {
+    const values = given.subarray(at, (at += sizeOf(shape)));
+    if (offsets.has(name)) weights.set(values, offsets.get(name));
   }
   return { model, weights: finite(weights, model, who) };
 }
@@ -59,14 +69,22 @@ export function trainByProcess(model: ProcessModel, weights: Float32Array, data:
     throw new TaskRefused(`${who} did not apply the strategy's term "${ignored}": in Python, job.step and job.adjust do`);
   }
   const given = finite(weightsOf(reply, model, who), model, who);
-  const trained = model.tensors.some(({ trainable }) => trainable === false) ? given.slice() : given;
-  limitStatistics(tensorsOf(model), weights, trained);
+  const untrained = untrainedTensorsOf(model);
+  const thawed = untrained.find(({ kind, offset, length }) =>
+    kind === 'frozen' && given.subarray(offset, offset + length).some((value, at) => value !== weights[offset + at]));
+  if (thawed !== undefined) {
+    throw new TaskRefused(`${who} changed ${printable(thawed.name)}, which is frozen: leave it as it is, or give it another kind`);
+  }
+  const trained = untrained.length > 0 ? given.slice() : given;
+  limitStatistics(untrained, weights, trained);
   return { weights: trained, loss, accuracy, lossRms, steps: steps ?? epochs * Math.ceil(data.labels.length / batch) };
 }
 
-export function evaluateByProcess(model: ProcessModel, weights: Float32Array, data: Dataset): Evaluation {
+/** A new process builds its model from the training's `seed`. */
+export function evaluateByProcess(model: ProcessModel, weights: Float32Array, data: Dataset, seed?: number): Evaluation {
   const who = 'the trainer, asked to evaluate,';
-  return checked(Evaluated, ask(() => requestOf({ call: 'evaluate' }, model, data, { weights }), who), who);
+  const head = { call: 'evaluate', ...(seed !== undefined && { seed }) };
+  return checked(Evaluated, ask(() => requestOf(head, model, data, { weights }), who), who);
 }
 
 function ask(request: () => ProgramRequest, who: string): ProgramReply {

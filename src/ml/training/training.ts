@@ -81,7 +81,7 @@ export function trainLoaded(
 /** Clamps the change of running statistics to what a merge accepts. A variance may validly change more, and then takes several rounds. */
 export function limitStatistics(tensors: readonly PlacedTensor[], start: Float32Array, weights: Float32Array): void {
   const reach = coordinateMax - 1;
-  for (const { offset, length } of tensors.filter(({ trainable }) => trainable === false)) {
+  for (const { offset, length } of tensors.filter(({ trainable, kind }) => trainable === false && kind !== 'counter')) {
     for (let at = offset; at < offset + length; at += 1) {
       weights[at] = Math.max(start[at]! - reach, Math.min(start[at]! + reach, weights[at]!));
     }

@@ -10,17 +10,19 @@ import type { Socket } from 'node:net';
 import { delimiter } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { limits } from '../../kernel/limits.ts';
-import { printable } from '../../kernel/plain-words.ts';
 import { headLine, lineEnd, parseHead } from '../../kernel/programs.ts';
 import type { ProgramAnswer, ProgramReply, ProgramRequest } from '../../kernel/programs.ts';
 import { guardProcess } from '../guard.ts';
 import { programEnvironment } from './program-environment.ts';
+import { adviceOnModule, linesOf } from './program-output.ts';
 import { pipedBytesMax, SharedFiles } from './shared-files.ts';
 
 const protocolVersion = 1;
 const lineBytesMax = 1024 * 1024;
 const quotedMax = 300;
 const outputTailMax = 16_384;
+/** So many characters before its end may say why a process ended. */
+const lastWordsMax = 2_048;
 /** A start may take this long even where calls are to be short: importing PyTorch takes seconds. */
 const startMsMin = 60_000;
 /** How long a process may take to end by itself when its input has ended. */
@@ -37,7 +39,7 @@ export interface CallOptions {
   readonly log?: ((text: string) => void) | undefined;
 }
 
-const quoted = (text: string): string => printable(text.trim().slice(0, quotedMax)).toWellFormed();
+const quoted = (text: string): string => linesOf(text).map((line) => line.trim()).join(' ').slice(0, quotedMax).toWellFormed();
 
 export class ProgramProcess {
   readonly #files: SharedFiles = new SharedFiles();
@@ -57,7 +59,8 @@ export class ProgramProcess {
     const PYTHONPATH = [process.env['PYTHONPATH'] ?? '', pythonPackage].filter((path) => path !== '').join(delimiter);
     // As torchrun does: OpenMP's threads spin while they wait, which stalls a machine that runs several processes.
     // Python would add compiled files to the installed package, which `orrery verify` must report.
-    const defaults = { OMP_NUM_THREADS: '1', PYTHONDONTWRITEBYTECODE: '1' };
+    // Without a fixed hash seed, each Python process would go through a set in another order.
+    const defaults = { OMP_NUM_THREADS: '1', PYTHONDONTWRITEBYTECODE: '1', PYTHONHASHSEED: '0' };
     const env = { ...defaults, ...programEnvironment(process.env), PYTHONPATH, ORRERY_TRAINER_SHARED: this.#files.folder };
     const child = spawn(command, { shell: true, cwd: folder, env, detached: true });
     this.#child = child;
@@ -74,7 +77,7 @@ export class ProgramProcess {
       setTimeout(() => child.stdio.forEach((pipe) => pipe?.destroy()), graceMs).unref();
     });
     this.#ended = new Promise((resolve) => child.on('close', (code, signal) => {
-      const last = quoted(this.#output.trimEnd().split('\n').at(-1)!);
+      const last = quoted(linesOf(this.#output).at(-1) ?? '') + adviceOnModule(this.#output.slice(-lastWordsMax));
       this.#fail(`${signal === null ? `ended with code ${code}` : `was ended by ${signal}`}${last === '' ? '' : `: ${last}`}`);
       this.#files.remove();
       resolve();
@@ -104,7 +107,7 @@ export class ProgramProcess {
     stdin.uncork();
     const answer = await this.#next(options, 'gave no answer');
     const error = 'head' in answer ? answer.head['error'] : undefined;
-    return typeof error === 'string' ? { fault: `failed: ${quoted(error)}` } : answer;
+    return typeof error === 'string' ? { fault: `failed: ${quoted(error)}${adviceOnModule(error)}` } : answer;
   }
 
   /** Closes the process's input, and kills it if it does not exit. */

@@ -9,6 +9,7 @@ import { SectionRefused } from '../define.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
 import { aggregationWords, ruleOf } from '../training/aggregation.ts';
 import { membersMax } from './messages.ts';
+import type { UntrainedRange } from './spans.ts';
 
 const { byzantine, clippingRadius, clippingIterations, smoothing, smoothingIterations, preAggregate, bucketSize } = aggregationWords;
 
@@ -42,6 +43,8 @@ export type AllReduceSettings = {
   readonly compression: Compression | null;
   /** Coordinates of a vector. */
   readonly length: number;
+  /** Ascending. Left out where there are none, or where they need no treatment of their own. */
+  readonly untrained?: readonly UntrainedRange[];
   /** The tolerance of the cross-check; null without one. */
   readonly tolerance: number | null;
   readonly lostParts: 'zero' | 'local';

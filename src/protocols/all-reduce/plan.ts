@@ -2,14 +2,14 @@
 import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { compressedBytes } from '../../ml/compression/compression.ts';
 import type { AllReduceSettings } from './options.ts';
+import type { Span } from './spans.ts';
+import { partBytes, spanOf } from './spans.ts';
 
 /** `bitsPerSecond` is the slower direction of the member's link, above 0. */
 export type Member = { readonly node: NodeId; readonly bitsPerSecond: number };
 
-/** The coordinates of a part. Its length is 0 where a member's share rounds to nothing. */
-export type Span = { readonly offset: number; readonly length: number };
+export type { Span };
 
 export type Plan = {
   readonly spans: readonly Span[];
@@ -27,8 +27,8 @@ export type Plan = {
 /** Twice the time that the bytes take on a link. */
 export const transferUs = (bytes: number, bitsPerSecond: number): Micros => Math.ceil((2 * 8 * bytes * microsPerSecond) / bitsPerSecond);
 
-export const bytesOfSpan = ({ compression }: AllReduceSettings, { length }: Span): number =>
-  (length === 0 ? 0 : compressedBytes(compression, length));
+export const bytesOfSpan = ({ compression }: AllReduceSettings, span: Span): number =>
+  (span.length === 0 ? 0 : partBytes(compression, span));
 
 /** Bounds what a false claim wins of the vector, and adds to the deadlines. A group of two has no such bound. */
 function believedRates(members: readonly Member[]): number[] {
@@ -41,14 +41,14 @@ const rotated = <Item>(items: readonly Item[], first: number): Item[] => [...ite
 /** A reducer feeds back its error best while it keeps its coordinates, so they then move only once in this many rounds. */
 const roundsInPlace = 16;
 
-function spansOf(length: number, shares: readonly number[]): Span[] {
+function spansOf({ length, untrained }: AllReduceSettings, shares: readonly number[]): Span[] {
   const total = shares.reduce((sum, share) => sum + share, 0);
   let [offset, before] = [0, 0];
   return shares.map((share) => {
     before += share;
     const span = { offset, length: Math.round(length * (before / total)) - offset };
     offset += span.length;
-    return span;
+    return spanOf(span, untrained);
   });
 }
 
@@ -58,10 +58,10 @@ function spansOf(length: number, shares: readonly number[]): Span[] {
  * They move on with `round`, so that a reducer that stays silent does not keep the same weights from ever learning.
  */
 export function planOf(settings: AllReduceSettings, members: readonly Member[], round: number): Plan {
-  const { topology, length, slackUs } = settings;
+  const { topology, slackUs } = settings;
   const rates = believedRates(members);
   const first = Math.floor(round / (settings.compression?.errorFeedback ? roundsInPlace : 1)) % members.length;
-  const spans = rotated(spansOf(length, rotated(topology === 'ring' ? rates.map(() => 1) : rates, first)), members.length - first);
+  const spans = rotated(spansOf(settings, rotated(topology === 'ring' ? rates.map(() => 1) : rates, first)), members.length - first);
   const bytes = spans.map((span) => bytesOfSpan(settings, span));
   const total = bytes.reduce((sum, part) => sum + part, 0);
   const busiestUs = Math.max(...bytes.map((own, place) => transferUs(Math.max(total - own, (members.length - 1) * own), rates[place]!)));

@@ -9,17 +9,19 @@ import type { Value } from '../../kernel/codec.ts';
 import { seedKey } from '../../kernel/draws.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import type { TaskContext, TaskDefinition } from '../../kernel/tasks.ts';
-import { compress, CompressionRefused, decompress } from '../../ml/compression/compression.ts';
+import { CompressionRefused, decompress } from '../../ml/compression/compression.ts';
 import type { Compression } from '../../ml/compression/compression.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../ml/floats.ts';
 import { aggregateUpdates, refusalOf } from '../../ml/rules/aggregation-rule.ts';
 import type { AggregationRule } from '../../ml/rules/aggregation-rule.ts';
 import { aggregationWork } from '../../ml/rules/rule-work.ts';
+import { aggregateBeside } from '../../ml/rules/untrained-tensors.ts';
 import { streamOf } from '../../ml/streams.ts';
 import { weightedSum } from '../../ml/vector-arithmetic.ts';
 import { sketchBuckets } from './messages.ts';
 import type { Span } from './plan.ts';
 import { cloudOf, distanceOf, normOf, sketchOf } from './sketches.ts';
+import { compressPart, decompressPart } from './spans.ts';
 
 type Method = Compression | null;
 type OfPart = { readonly compression: Method; readonly span: Span };
@@ -75,9 +77,9 @@ function addTimes(into: Float32Array, vector: Float32Array, factor: number): Flo
 }
 
 /** The values, or why they are unfit. */
-function decoded(method: Method, ref: BlobRef, length: number, context: TaskContext): Float32Array | string {
+function decoded(method: Method, ref: BlobRef, span: Span, context: TaskContext): Float32Array | string {
   try {
-    return decompress(method, context.read(ref), length);
+    return decompressPart(method, span, context.read(ref));
   } catch (error) {
     if (error instanceof CompressionRefused) return error.message;
     throw error;
@@ -93,11 +95,11 @@ function meanOf(vectors: readonly Float32Array[], weights: readonly number[]): F
 const magnitudeMax = 281_474_976_710_656;
 
 /** Clamps `mean` in place. `errorScale` turns an error of the mean into one of this member's vector; null keeps no error. */
-function encoded(method: Method, mean: Float32Array, seed: number, errorScale: number | null, context: TaskContext): Encoded {
+function encoded(method: Method, span: Span, mean: Float32Array, seed: number, errorScale: number | null, context: TaskContext): Encoded {
   for (let index = 0; index < mean.length; index += 1) mean[index] = Math.max(-magnitudeMax, Math.min(magnitudeMax, mean[index]!));
-  const bytes = compress(method, mean, seed);
+  const bytes = compressPart(method, span, mean, seed);
   if (errorScale === null || !method?.errorFeedback) return { values: context.write(bytes), error: null };
-  const error = addTimes(mean.slice(), decompress(method, bytes, mean.length), -1).map((value) => value * errorScale);
+  const error = addTimes(mean.slice(), decompressPart(method, span, bytes), -1).map((value) => value * errorScale);
   return { values: context.write(bytes), error: context.write(bytesOfFloats(error)) };
 }
 
@@ -117,52 +119,53 @@ function cut({ compression, spans, me, vector, residual, isRobust, seed }: CutIn
     }
   }
   const pieces = spans.map((span, part) =>
-    (span.length === 0 ? null : context.write(compress(compression, within(values, span), seed + part))));
+    (span.length === 0 ? null : context.write(compressPart(compression, span, within(values, span), seed + part))));
   return { pieces, owed: owed === null ? null : context.write(bytesOfFloats(owed)) };
 }
 
 function add({ compression, span, passed, own, isExact, ownWeight, seed }: AddInput, context: TaskContext): AddResult {
-  const values = isExact ? within(floatsOf(own, context), span) : decompress(compression, context.read(own), span.length);
-  const earlier = passed === null ? null : decoded(compression, passed.values, span.length, context);
+  const values = isExact ? within(floatsOf(own, context), span) : decompressPart(compression, span, context.read(own));
+  const earlier = passed === null ? null : decoded(compression, passed.values, span, context);
   if (passed === null || earlier === null || typeof earlier === 'string') {
     const unfit = typeof earlier === 'string' ? earlier : null;
-    return { ...encoded(compression, values.slice(), seed, isExact ? 1 : null, context), unfit };
+    return { ...encoded(compression, span, values.slice(), seed, isExact ? 1 : null, context), unfit };
   }
   const mean = meanOf([earlier, values], [passed.weight, ownWeight]);
-  return { ...encoded(compression, mean, seed, isExact ? (passed.weight + ownWeight) / ownWeight : null, context), unfit: null };
+  return { ...encoded(compression, span, mean, seed, isExact ? (passed.weight + ownWeight) / ownWeight : null, context), unfit: null };
 }
 
 function inspect({ compression, span, values }: InspectInput, context: TaskContext): string | null {
-  const found = decoded(compression, values, span.length, context);
+  const found = decoded(compression, values, span, context);
   return typeof found === 'string' ? found : null;
 }
 
 /** For adversaries. */
 function scale({ compression, span, values, factor }: ScaleInput, context: TaskContext): BlobRef {
-  const scaled = decompress(compression, context.read(values), span.length).map((value) => factor * value);
-  return encoded(compression, scaled, 0, null, context).values;
+  const scaled = decompressPart(compression, span, context.read(values)).map((value) => factor * value);
+  return encoded(compression, span, scaled, 0, null, context).values;
 }
 
 function reduce({ compression, span, rule, terms, ownWeight, owed, isShared, seed }: ReduceInput, context: TaskContext): ReduceResult {
-  const found = terms.map(({ values }) => decoded(compression, values, span.length, context));
+  const found = terms.map(({ values }) => decoded(compression, values, span, context));
   const unfit = found.flatMap((words, index) => (typeof words === 'string' ? [{ index, words }] : []));
   const vectors = found.filter((vector) => typeof vector !== 'string');
   const weights = terms.filter((_, index) => typeof found[index] !== 'string').map(({ weight }) => weight);
   const refusal = refusalOf(rule, vectors.length, 'Byzantine peer');
   if (refusal !== undefined) return { values: null, error: null, unfit, refusal };
+  const stream = streamOf(seedKey(seed, 0));
   const mean = rule.name === 'mean'
     ? meanOf(vectors, weights)
-    : aggregateUpdates(rule, vectors, undefined, { stream: streamOf(seedKey(seed, 0)) }).slice();
+    : aggregateBeside(span.untrained ?? [], vectors, (shown) => aggregateUpdates(rule, shown, undefined, { stream }).slice());
   const errorScale = weights.reduce((sum, weight) => sum + weight, 0) / ownWeight;
   if (owed !== null) addTimes(mean, within(secondHalf(floatsOf(owed, context)), span), 1 / errorScale);
-  return { ...encoded(isShared ? compression : null, mean, seed, owed === null ? null : errorScale, context), unfit, refusal: null };
+  return { ...encoded(isShared ? compression : null, span, mean, seed, owed === null ? null : errorScale, context), unfit, refusal: null };
 }
 
 function sketchesOf({ compression, spans, pieces, seed }: SketchInput, context: TaskContext): Float32Array {
   const sketches = new Float32Array(sketchBuckets * spans.length);
   for (const [part, piece] of pieces.entries()) {
     if (piece === null) continue;
-    sketches.set(sketchOf(decompress(compression, context.read(piece), spans[part]!.length), seed, part), sketchBuckets * part);
+    sketches.set(sketchOf(decompressPart(compression, spans[part]!, context.read(piece)), seed, part), sketchBuckets * part);
   }
   return sketches;
 }
@@ -172,7 +175,7 @@ const sketch = (input: SketchInput, context: TaskContext): BlobRef => context.wr
 /** How far rounding and compression may move a result, as a share of its norm. */
 function distortionOf({ compression, vector, seed }: CheckInput, span: Span, context: TaskContext): number {
   const own = within(floatsOf(vector, context), span);
-  const error = distanceOf(own, decompress(compression, compress(compression, own, seed), own.length));
+  const error = distanceOf(own, decompressPart(compression, span, compressPart(compression, span, own, seed)));
   return 1e-4 + (error === 0 ? 0 : (2 * error) / normOf(own));
 }
 
@@ -191,7 +194,7 @@ function check(input: CheckInput, context: TaskContext): CheckResult {
   const shareOfMean = (2 * Math.max(1, byzantine)) / all.length;
   const failed = results.flatMap((values, part) => {
     if (values === null) return [];
-    const result = decoded(compression, values, spans[part]!.length, context);
+    const result = decoded(compression, values, spans[part]!, context);
     if (typeof result === 'string') return [{ index: part, words: result }];
     const buckets = { offset: sketchBuckets * part, length: sketchBuckets };
     const { centre, spread } = cloudOf(all.map((sketches) => within(sketches, buckets)), byzantine);
@@ -215,14 +218,14 @@ function join(input: JoinInput, context: TaskContext): JoinResult {
   const unfit: Unfit[] = [];
   for (const [index, { piece, values, hopError, isPlain, isCounted }] of parts.entries()) {
     const span = spans[index]!;
-    const result = values === null ? null : decoded(isPlain ? null : compression, values, span.length, context);
+    const result = values === null ? null : decoded(isPlain ? null : compression, values, span, context);
     if (typeof result === 'string') unfit.push({ index, words: result });
     else if (result !== null) mean.set(result, span.offset);
     if (residual === null || piece === null) continue;
     // Where its values were not counted, the member drops them and keeps its earlier error.
     if (!isCounted || typeof result === 'string') addTimes(within(residual, span), within(own, span), -1);
     else if (hopError !== null) residual.set(floatsOf(hopError, context), span.offset);
-    else addTimes(within(residual, span), decompress(compression, context.read(piece), span.length), -1);
+    else addTimes(within(residual, span), decompressPart(compression, span, context.read(piece)), -1);
   }
   if (residual !== null && sharedError !== null) secondHalf(residual).set(floatsOf(sharedError, context), spans[me]!.offset);
   // An error that has grown that large could make every later vector unfit.

@@ -6,15 +6,12 @@ import { limits } from '../../kernel/limits.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import type { TaskContext } from '../../kernel/tasks.ts';
 import { Compression } from '../../ml/compression/compression.ts';
-import { bytesOfFloats } from '../../ml/floats.ts';
 import { coordinateMax, isMergeable, sumUpdates } from '../../ml/merging/merge.ts';
-import { Model, parameterCount } from '../../ml/models/models.ts';
+import { Model, parameterCount, tensorsOf } from '../../ml/models/models.ts';
 import { refusalOf } from '../../ml/rules/aggregation-rule.ts';
-import { strategyTensorsOf } from '../../ml/strategies/strategy.ts';
 import { operationsOfCoding, readUpdate, updateBytes, updateOrFault } from '../../ml/tasks/compressed-updates.ts';
 import { applyMean, applyRule } from '../../ml/tasks/merging-tasks.ts';
 import { workOfRule } from '../../ml/tasks/rule-merging.ts';
-import { readVector } from '../../ml/tasks/task-blobs.ts';
 import { defineLearningTask } from '../../ml/tasks/task-definition.ts';
 import { Blob, integer, MergeInput, Round } from '../../ml/tasks/task-inputs.ts';
 import { listOf } from '../define.ts';
@@ -78,27 +75,17 @@ type BufferInput = typeof BufferInput.Type;
 
 /**
  * s(τ) · Δ. A running statistic moves most of the way to its target in one update, and τ further updates do the same before they
- * see it. It would swing ever wider unless it is divided by 1 + τ.
+ * see it. It would swing ever wider unless it is divided by 1 + τ. A count stays what it is.
  */
 function weighted(input: BufferInput, { worker, version, update }: Submission, context: TaskContext): Float32Array {
   const staleness = input.round - 1 - version;
   const delta = readUpdate(input, update, `update of ${worker}`, context).slice();
-  for (const { offset, length, trainable } of strategyTensorsOf(input.model)) {
+  for (const { offset, length, trainable = true, kind } of tensorsOf(input.model)) {
+    if (kind === 'counter') continue;
     const weight = stalenessWeight(staleness, trainable ? input.exponent : 1);
     for (let index = offset; index < offset + length; index += 1) delta[index]! *= weight;
   }
   return delta;
-}
-
-/** Updates of different versions can add up to more than a running variance has. It is then halved instead. */
-function withPositiveVariances({ model, weights: earlier }: BufferInput, next: BlobRef, context: TaskContext): BlobRef {
-  const variances = strategyTensorsOf(model).filter(({ name, trainable }) => !trainable && name.endsWith('running_var'));
-  if (variances.length === 0) return next;
-  const [old, values] = [readVector(model, earlier, 'weights', context), readVector(model, next, 'weights', context).slice()];
-  for (const { offset, length } of variances) {
-    for (let index = offset; index < offset + length; index += 1) if (values[index]! < 0) values[index] = old[index]! / 2;
-  }
-  return context.write(bytesOfFloats(values));
 }
 
 /**
@@ -130,7 +117,7 @@ export const applyBufferTask = defineLearningTask({
       tally[place] = Math.max(tally[place]!, assignment);
     }
     return {
-      version: input.round, weights: withPositiveVariances(input, next.weights, context), before: input.weights,
+      version: input.round, weights: next.weights, before: input.weights,
       state: next.state ?? null, tally: context.write(new Uint8Array(tally.buffer)),
     };
   },

@@ -6,11 +6,14 @@
  * block (Vargaftik et al., "DRIVE", NeurIPS 2021). The receiver derives the rotation from the round.
  */
 import * as Schema from 'effect/Schema';
+import type { BlobRef } from '../../kernel/blobs.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
+import type { TaskContext } from '../../kernel/tasks.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import { Compression } from '../../ml/compression/compression.ts';
 import { bytesOfFloats } from '../../ml/floats.ts';
 import { Model, parameterCount } from '../../ml/models/models.ts';
+import { settleModel } from '../../ml/models/tensor-kinds.ts';
 import { strategyTensorsOf } from '../../ml/strategies/strategy.ts';
 import { streamOf } from '../../ml/streams.ts';
 import { readVector } from '../../ml/tasks/task-blobs.ts';
@@ -79,6 +82,14 @@ export function rotate({ model, compression }: Form, vector: Float32Array, round
   return vector;
 }
 
+/** A node's model from its terms: the weights, and the update of a training since. */
+export function modelOfTerms(model: Model, terms: readonly BlobRef[], context: TaskContext): Float32Array {
+  const vectors = terms.map((term) => readVector(model, term, 'weights', context));
+  const sum = new Float32Array(weightedSum(vectors, vectors.map(() => 1)));
+  const [weights = sum, update] = vectors;
+  return settleModel(model, weights, sum, update && (() => update));
+}
+
 /** Gives `{ vector }`. Without compression there is no `copy` to subtract, and that is the model itself. */
 export const gossipDifferenceTask = defineLearningTask({
   name: 'gossip-difference',
@@ -89,8 +100,7 @@ export const gossipDifferenceTask = defineLearningTask({
   work: ({ model, compression }) => (compression === undefined ? 4 : 26) * parameterCount(model),
   run(input, context) {
     const { model, terms, copy, round } = input;
-    const vectors = terms.map((term) => readVector(model, term, 'weights', context));
-    const vector = new Float32Array(weightedSum(vectors, vectors.map(() => 1)));
+    const vector = modelOfTerms(model, terms, context);
     refuseOutsized(vector, 'the model after training');
     const known = copy === undefined ? undefined : readVector(model, copy, 'the public model', context);
     const difference = known === undefined ? vector : new Float32Array(weightedSum([vector, known], [1, -1]));

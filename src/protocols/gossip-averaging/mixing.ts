@@ -12,6 +12,7 @@ import type { TaskContext } from '../../kernel/tasks.ts';
 import { Compression } from '../../ml/compression/compression.ts';
 import { bytesOfFloats } from '../../ml/floats.ts';
 import { Model, parameterCount } from '../../ml/models/models.ts';
+import { settleModel } from '../../ml/models/tensor-kinds.ts';
 import { AggregationRule, refusalOf } from '../../ml/rules/aggregation-rule.ts';
 import { coordinateMedian } from '../../ml/rules/coordinate-median.ts';
 import { readUpdate } from '../../ml/tasks/compressed-updates.ts';
@@ -21,7 +22,7 @@ import { defineLearningTask } from '../../ml/tasks/task-definition.ts';
 import { Blob, Round } from '../../ml/tasks/task-inputs.ts';
 import { weightedSum } from '../../ml/vector-arithmetic.ts';
 import { listOf } from '../define.ts';
-import { refuseOutsized, rotate } from './differences.ts';
+import { modelOfTerms, refuseOutsized, rotate } from './differences.ts';
 import { neighboursMax } from './topology.ts';
 
 const [, ...robustRules] = AggregationRule.members;
@@ -72,7 +73,8 @@ function upToDate(input: MixInput, { node, copy, differences }: Public, context:
 function mix(input: MixInput, context: TaskContext): Mixed {
   const { model, rule, round, neighbours } = input;
   const written = (vector: Float32Array): BlobRef => context.write(bytesOfFloats(vector));
-  const weights = sumOf(input.terms.map((term) => readVector(model, term, 'weights', context)));
+  const weights = modelOfTerms(model, input.terms, context);
+  const moved = (next: Float32Array): BlobRef => written(settleModel(model, weights, next));
   const own = upToDate(input, input.own, context);
   const others: { readonly node: string; readonly vector: Float32Array }[] = [];
   const copies = neighbours.map((neighbour) => {
@@ -90,13 +92,13 @@ function mix(input: MixInput, context: TaskContext): Mixed {
   if (skipped !== undefined) return { ...result, weights: written(weights), skipped };
   if (input.adopts) {
     const voters = [...others.map(({ vector }) => vector), ...(others.length > 2 * rule.byzantine ? [] : [weights])];
-    return { ...result, weights: written(coordinateMedian(voters)), skipped: null };
+    return { ...result, weights: moved(coordinateMedian(voters)), skipped: null };
   }
   const trusting = rule.name === 'monna' ? { ...rule, trustedWorker: input.own.node } : rule;
   const aggregate = ruleOfRound(trusting, { model, weights: input.own.copy, before: null, round }, context, 'committee');
   const pulls = [{ node: input.own.node, vector: own }, ...others]
     .map(({ node, vector }) => ({ worker: node, samples: 1, delta: sumOf([vector, own], [1, -1]) }));
-  return { ...result, weights: written(sumOf([weights, aggregate(pulls)], [1, input.mixing])), skipped: null };
+  return { ...result, weights: moved(sumOf([weights, aggregate(pulls)], [1, input.mixing])), skipped: null };
 }
 
 export const gossipMixTask = defineLearningTask({

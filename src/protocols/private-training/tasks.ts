@@ -10,6 +10,7 @@ import type { TaskContext, TaskDefinition } from '../../kernel/tasks.ts';
 import { addSums, mergeableMean } from '../../ml/merging/merge.ts';
 import type { PartialSum, WeightedUpdate } from '../../ml/merging/merge.ts';
 import { forwardOperations, parameterCount } from '../../ml/models/models.ts';
+import { clearRanges, unreleasedRangesOf } from '../../ml/models/tensor-kinds.ts';
 import { clipRange } from '../../ml/privacy/adaptive-clipping.ts';
 import { contributionLength, decodeClipped, decodeWeighted } from '../../ml/privacy/contribution.ts';
 import { trainPrivately } from '../../ml/privacy/dp-sgd.ts';
@@ -95,7 +96,9 @@ function readTotal(
   const integers = new Float64Array(new Uint8Array(context.read(total)).buffer);
   if (!integers.every(Number.isSafeInteger)) throw new TaskRefused('a total holds numbers that are no integers');
   const { clipping } = input;
-  return clipping === undefined ? { sum: decodeWeighted(integers), unclipped: null } : decodeClipped(integers, clipping, clipping.expected);
+  if (clipping === undefined) return { sum: decodeWeighted(integers), unclipped: null };
+  // The unreleased coordinates hold only noise.
+  return decodeClipped(clearRanges(integers, unreleasedRangesOf(input.model)), clipping, clipping.expected);
 }
 
 /** `learning/merge` for the totals of groups. With adaptive clipping it also gives the noisy share of `unclipped` updates. */

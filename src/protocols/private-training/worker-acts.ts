@@ -9,6 +9,8 @@ import { DatasetRefused, decodeDataset, encodeDataset, joinDatasets, selectSampl
 import { floatsOfBytes } from '../../ml/floats.ts';
 import { UpdateRefused } from '../../ml/merging/merge.ts';
 import { quadraticSamplesPerWorker } from '../../ml/models/quadratic.ts';
+import type { Range } from '../../ml/models/tensor-kinds.ts';
+import { clearRanges } from '../../ml/models/tensor-kinds.ts';
 import { clipRange } from '../../ml/privacy/adaptive-clipping.ts';
 import { encodeClipped, encodeWeighted, noiseDeviation } from '../../ml/privacy/contribution.ts';
 import { addDiscreteGaussian } from '../../ml/privacy/samplers.ts';
@@ -195,16 +197,22 @@ function noisyContribution(delta: Float32Array, privacy: PrivacyOptions, { about
   return contribution;
 }
 
-type Masking = Basis & { readonly update: BlobRef; readonly samples: number; readonly privacy: PrivacyOptions | null };
+type Masking = Basis & {
+  readonly update: BlobRef;
+  readonly samples: number;
+  readonly privacy: PrivacyOptions | null;
+  /** Under DP-FedAvg: coordinates that count as 0, and so take nothing of the clipping norm. */
+  readonly unreleased?: readonly Range[];
+};
 
 /** Under DP-FedAvg, the fewest honest workers that any unmasked sum can have add the whole noise together. */
 export const maskUpdate = defineAct('privacy/mask-update', (input: Masking, vault): BlobRef => {
-  const { round, update, samples, privacy } = input;
+  const { round, update, samples, privacy, unreleased = [] } = input;
   const { sum, group } = sumOf(input, vault);
   if (update.bytes !== 4 * (sum.length - 1)) throw new ActRefused('unfitUpdate');
   const delta = floatsOfBytes(vault.blobs.read(update));
   const contribution = refusing('unfitUpdate', () => (privacy?.mechanism === 'dp-fedavg'
-    ? noisyContribution(delta, privacy, sum, group.threshold - group.colluders, vault)
+    ? noisyContribution(clearRanges(delta.slice(), unreleased), privacy, sum, group.threshold - group.colluders, vault)
     : encodeWeighted(delta, samples)));
   return maskVector(vault, round, wordsOfIntegers(contribution));
 });

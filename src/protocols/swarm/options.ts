@@ -1,6 +1,9 @@
 /** What a scenario may set under `swarm`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
+import type { Model } from '../../ml/models/models.ts';
+import { isNeverSent, isStatistic, untrainedTensorsOf } from '../../ml/models/tensor-kinds.ts';
+import { scalesUpdates } from '../../ml/rules/untrained-tensors.ts';
 import { localStepsMax } from '../../ml/tasks/task-inputs.ts';
 import { momentsOf } from '../../ml/training/optimizer.ts';
 import { allReduceSettingsOf, allReduceWords } from '../all-reduce/options.ts';
@@ -49,6 +52,16 @@ export type SwarmOptions = LearnerOptions<typeof Words.Type> & {
   readonly moments: number;
 };
 
+/** Tells all-reduce of the untrained tensors, where its compression or its rule could spoil them. */
+function withUntrained(settings: AllReduceSettings, model: Model): AllReduceSettings {
+  const { compression, rule } = settings;
+  const tensors = untrainedTensorsOf(model);
+  const isRuleUnfit = rule.name !== 'mean' && (scalesUpdates(rule) || !tensors.every(isStatistic));
+  if (tensors.length === 0 || (compression === null && !isRuleUnfit)) return settings;
+  const untrained = tensors.map((tensor) => ({ offset: tensor.offset, length: tensor.length, isSent: !isNeverSent(tensor) }));
+  return { ...settings, untrained };
+}
+
 export const swarmSection = learnerSection({
   key: 'swarm',
   about: 'What a swarm learns, and how its peers average it.',
@@ -69,7 +82,7 @@ export const swarmSection = learnerSection({
     if (method === 'synchronous' && options.divideBySpeed) {
       throw new SectionRefused('a synchronous round is one step, which cannot be divided: take the method diloco', ['divideBySpeed']);
     }
-    const allReduce = allReduceSettingsOf(options, { compression, length: lengthOf(options), peers });
+    const allReduce = withUntrained(allReduceSettingsOf(options, { compression, length: lengthOf(options), peers }), options.model);
     checkGroupSizes({ minGroup: options.minGroup, maxGroup: groupSizeMax, rule: allReduce.rule }, peers);
     return method === 'diloco' ? { allReduce, moments: 1 } : { allReduce, moments: momentsOf(options), localSteps: 1 };
   },

@@ -92,7 +92,7 @@ export function prepareLearning(words: LearningWords, input: PrepareInput, check
   const { options, train } = prepareData(words, input, input.counts['worker'] ?? 1);
   if (train !== undefined) checkData?.(train);
   if (train !== undefined && 'trainer' in words) {
-    const { model, weights } = modelOfTrainer(input, train);
+    const { model, weights } = modelOfTrainer(input, train, words);
     return { ...options, model, rate: rateOf(words), start: startOf(words, model, input) ?? input.write(bytesOfFloats(weights)) };
   }
   const model: Model = train === undefined ? { name: 'bowl', dimensions: words.dimensions } : modelFor(words, train, input);

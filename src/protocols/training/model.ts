@@ -8,6 +8,7 @@ import { ModelRefused } from '../../ml/models/model-refused.ts';
 import { fittedTo, LayersModel } from '../../ml/models/models.ts';
 import type { DataModel } from '../../ml/models/models.ts';
 import { fileModelOf } from '../../ml/models/own-model.ts';
+import { withProbedKinds } from '../../ml/privacy/probed-kinds.ts';
 import { checkOwnModel } from '../../ml/training/gradient-check.ts';
 import { requireFit } from '../../ml/training/layer-network.ts';
 import { defaultLoss } from '../../ml/training/losses.ts';
@@ -34,6 +35,7 @@ interface ModelWords {
   readonly hidden: number;
   readonly seed: number;
   readonly batch?: number;
+  readonly privacy?: object;
 }
 
 /** The file of a model that has one. */
@@ -50,7 +52,7 @@ export function modelFor(words: ModelWords, data: Dataset, input: PrepareInput):
   }
 }
 
-function fittedModel({ model, hidden, seed, batch = 1 }: ModelWords, data: Dataset, input: PrepareInput): DataModel {
+function fittedModel({ model, hidden, seed, batch = 1, privacy }: ModelWords, data: Dataset, input: PrepareInput): DataModel {
   if (typeof model !== 'string') {
     const layered: LayersModel = { name: 'layers', layers: model.layers, loss: model.loss ?? defaultLoss(data), ...fittedTo(data) };
     // A batch larger than a shard is the whole shard.
@@ -60,7 +62,7 @@ function fittedModel({ model, hidden, seed, batch = 1 }: ModelWords, data: Datas
   if (isModulePath(model)) {
     const own = fileModelOf({ name: 'file', module: input.module(model).id, ...fittedTo(data) }, seed);
     checkOwnModel(own, data, seed);
-    return own;
+    return privacy === undefined ? own : withProbedKinds(own, data, seed);
   }
   const { channels, height, width, classes } = data;
   const inputs = featuresPerSample(data);

@@ -10,7 +10,7 @@ import { limits } from '../../kernel/limits.ts';
 import { mayMean } from '../../kernel/misspelt.ts';
 import { isModulePath } from '../../kernel/modules.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
-import { parameterCount } from '../../ml/models/models.ts';
+import { parameterCount, tensorsOf } from '../../ml/models/models.ts';
 import type { Model } from '../../ml/models/models.ts';
 import { quadraticSamplesPerWorker } from '../../ml/models/quadratic.ts';
 import { readsRound } from '../../ml/rules/aggregation-rule.ts';
@@ -166,7 +166,10 @@ function personalOf(name: string, definition: StrategyDefinition, layers: readon
   }
   const chosen = inFileOf(name, () =>
     tensors.map((tensor) => guarded(`strategy ${name}: personal`, () => definition.personal?.(tensor))));
-  const personal = names.filter((tensor, place) => chosen[place] || layers.some((layer) => isIn(tensor, layer)));
+  // Tied tensors are one, under whichever name it is chosen.
+  const sources = tensorsOf(model).map((tensor) => tensor.sameAs ?? tensor.name);
+  const kept = new Set(sources.filter((_, place) => chosen[place] || layers.some((layer) => isIn(names[place]!, layer))));
+  const personal = names.filter((_, place) => kept.has(sources[place]!));
   if (definition.personal === undefined || personal.length > 0) return personal;
   const remedy = 'add such a layer (for fedbn, a normalisation), or name layers under training.personal';
   throw new SectionRefused(`strategy ${name} finds no layer to keep personal among ${names.join(', ')}: ${remedy}`, ['strategy']);

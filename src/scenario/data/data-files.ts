@@ -25,7 +25,7 @@ import type { ModelPlaces } from '../language-models/model-data-file.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import type { KeyPath, Problem } from '../problems.ts';
-import { openProgram } from '../programs.ts';
+import { openProgram, warningsOfProgram } from '../programs.ts';
 import type { OpenOptions } from '../programs.ts';
 
 export type DataFiles =
@@ -94,7 +94,8 @@ export async function readDataFiles(
   }
   const notes = [...notesOf(files), ...said];
   const unopened = problems.length > 0 ? undefined : await openProgram(scenario, registry, place([]).at.file, files, opening);
-  if (unopened !== undefined) problems.push({ ...place(unopened.path), message: unopened.message });
+  if (unopened !== undefined) problems.push({ ...unopened, ...place(unopened.path) });
+  notes.push(...warningsOfProgram(files));
   if (scenario.recording !== undefined) {
     const where = place(['recording']);
     const bytes = await readRecordingFile(resolve(dirname(where.at.file), scenario.recording));

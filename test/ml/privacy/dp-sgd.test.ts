@@ -185,6 +185,6 @@ test('trainer processes and running statistics are refused with a remedy', () =>
   expect([softmax, mlp, cnn, layers, dropping, bowl, file].filter(whyNotPrivate)).toEqual([]);
   expect(whyNotPrivate({ name: 'process', tensors, inputs: 324, classes: 3 })).toMatch(/own batches.*; use /u);
   expect(whyNotPrivate(normalising)).toMatch(/use layernorm or groupnorm/u);
-  expect(whyNotPrivate({ ...file, tensors: [{ name: 'mean', shape: [3], trainable: false }] })).toMatch(/"mean" is not trainable/u);
+  expect(whyNotPrivate({ ...file, tensors: [{ name: 'mean', shape: [3], kind: 'statistic' }] })).toMatch(/statistics, such as "mean"/u);
   expect(() => trainPrivately(normalising, firstWeights(normalising, 1), dataOf(2), options, privacyOf(2))).toThrow(TaskRefused);
 });

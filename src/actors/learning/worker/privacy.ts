@@ -9,6 +9,7 @@ import { parseNodeId } from '../../../kernel/ids.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
+import { unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import { trainPrivatelyTask } from '../../../protocols/private-training/tasks.ts';
 import {
@@ -138,7 +139,10 @@ export function failureWords(event: Extract<WorkerEvent, { type: 'computeFailed'
 
 export const mask = act<WorkerContext, WorkerEvent>(({ context }) => {
   const { update, samples, basis = basisOf(context) } = present(context.trained, 'the result of a training');
-  return { commands: [vault('mask', maskUpdate.call({ ...basis, update, samples, privacy: context.options.privacy ?? null }))] };
+  const { model, privacy = null } = context.options;
+  const unreleased = privacy?.mechanism === 'dp-fedavg' ? unreleasedRangesOf(model) : [];
+  const masking = { ...basis, update, samples, privacy, ...(unreleased.length > 0 && { unreleased }) };
+  return { commands: [vault('mask', maskUpdate.call(masking))] };
 });
 
 /** The worker sends these same bytes to every aggregator that asks in this round. */

@@ -1,0 +1,48 @@
+"""Seeds the global random generators, so that all processes of a trainer draw alike."""
+import importlib.util
+import random
+import sys
+
+import numpy as np
+
+
+def seed_all(seed):
+    random.seed(seed)
+    np.random.seed(seed)
+    if (torch := sys.modules.get("torch")) is not None:
+        # torch.manual_seed records a stack trace for every device that is not in use, at each call.
+        torch.default_generator.manual_seed(seed)
+
+
+def seed_imports():
+    """Covers what a script draws at its top level, before any request has brought a seed."""
+    seed_all(0)
+    if "torch" not in sys.modules:
+        sys.meta_path.insert(0, _TorchSeeder())
+
+
+class _TorchSeeder:
+    """Seeds PyTorch when the script imports it. Importing it here would cost NumPy trainers seconds."""
+
+    def __init__(self):
+        self._is_searching = False
+
+    def find_spec(self, name, _path=None, _target=None):
+        if name != "torch" or self._is_searching:
+            return None
+        self._is_searching = True
+        try:
+            spec = importlib.util.find_spec(name)
+        finally:
+            self._is_searching = False
+        if spec is None or spec.loader is None:
+            return None
+        execute = spec.loader.exec_module
+
+        def execute_and_seed(module):
+            execute(module)
+            if module.__name__ == name:  # The loader of an archive serves other modules too.
+                module.manual_seed(0)
+
+        spec.loader.exec_module = execute_and_seed
+        return spec

@@ -1,0 +1,105 @@
+/**
+ * What a training may do to each kind of tensor (docs/models.md). Every way of training ends a step with `settleTensors`.
+ *
+ * A tensor with `trainable: false` and no kind may be frozen or a statistic. It is treated in a way that is right for both: it
+ * travels exactly, moves only where workers move it, and is not released under differential privacy.
+ */
+import type { ListedTensor, Model, PlacedTensor } from './models.ts';
+import { tensorsOf } from './models.ts';
+
+/** Consecutive coordinates of a vector. */
+export type Range = { readonly offset: number; readonly length: number };
+
+/** One count in an update. With 2^−18, every count that float32 holds exactly is within the range of a merge. */
+const countUnit = 1 / 262_144;
+
+/** The tensors that follow no gradient. */
+export function untrainedTensorsOf(model: Model): readonly PlacedTensor[] {
+  const mayHaveSome = model.name === 'layers' || 'tensors' in model;
+  return mayHaveSome ? tensorsOf(model).filter(({ trainable }) => trainable === false) : [];
+}
+
+/** Whether no update holds anything of this tensor. */
+export const isNeverSent = ({ kind, sameAs }: ListedTensor): boolean => kind === 'frozen' || sameAs !== undefined;
+
+export const isStatistic = ({ kind }: ListedTensor): boolean => kind === 'statistic' || kind === 'variance';
+
+/** Whether it is unknown if the tensor is frozen or a statistic. */
+export const isUndeclared = ({ trainable, kind, sameAs }: ListedTensor): boolean =>
+  trainable === false && kind === undefined && sameAs === undefined;
+
+/** Whether a name is like `running_var` or `movingVariance`, and unlike `log_var` or `covariance`. */
+export const namesVariance = (name: string): boolean => /(?<![lL]og_?)(?:(?<![a-z])v|V)ar(?:iance)?s?\d*$/u.test(name);
+
+/** The tensors that keep their values under DP-FedAvg: noise would spoil them, and without noise they could betray data. */
+export function unreleasedRangesOf(model: Model): readonly Range[] {
+  const unreleased = untrainedTensorsOf(model).filter((tensor) => !isStatistic(tensor));
+  return unreleased.map(({ offset, length }) => ({ offset, length }));
+}
+
+/** Sets some ranges to 0, in place. */
+export function clearRanges<Values extends Float32Array | Float64Array>(vector: Values, ranges: readonly Range[]): Values {
+  for (const { offset, length } of ranges) vector.fill(0, offset, offset + length);
+  return vector;
+}
+
+/** Turns the difference of two models into an update, in place. */
+export function encodeDifference(untrained: readonly PlacedTensor[], difference: Float32Array): Float32Array {
+  for (const { offset, length } of untrained.filter(({ kind }) => kind === 'counter')) {
+    for (let at = offset; at < offset + length; at += 1) difference[at]! *= countUnit;
+  }
+  return clearRanges(difference, untrained.filter(isNeverSent));
+}
+
+/**
+ * Gives the untrained tensors of `after` values that their kinds allow, in place.
+ * `update` is what was added to `before`. It is left out where `after` is a mix of models.
+ */
+export function settleTensors(
+  tensors: readonly PlacedTensor[], before: Float32Array, after: Float32Array, update?: ArrayLike<number>,
+): Float32Array {
+  for (const tensor of tensors) {
+    if (tensor.trainable === false) settleTensor(tensor, before, after, update);
+  }
+  for (const { offset, length, sameAs } of tensors) {
+    const source = sameAs === undefined ? undefined : tensors.find(({ name }) => name === sameAs);
+    if (source !== undefined) after.copyWithin(offset, source.offset, source.offset + length);
+  }
+  return after;
+}
+
+function settleTensor(tensor: PlacedTensor, before: Float32Array, after: Float32Array, update?: ArrayLike<number>): void {
+  const { name, kind, offset, length } = tensor;
+  const isVariance = kind === 'variance' || (kind === undefined && namesVariance(name));
+  for (let at = offset; at < offset + length; at += 1) {
+    const earlier = before[at]!;
+    if (kind === 'counter') {
+      after[at] = Math.round(update === undefined ? after[at]! : earlier + update[at]! / countUnit);
+    } else if (kind === 'frozen' || after[at] === earlier) {
+      after[at] = earlier; // Adding 0 turns −0 into 0.
+    } else if (isVariance && after[at]! < 0) {
+      // Noise, stale updates or a forgery took away more than there was.
+      after[at] = Math.abs(earlier) / 2;
+    }
+  }
+}
+
+/** `settleTensors` for a model, which costs nothing where all tensors are trained. */
+export function settleModel(model: Model, before: Float32Array, after: Float32Array, update?: () => ArrayLike<number>): Float32Array {
+  return untrainedTensorsOf(model).length === 0 ? after : settleTensors(tensorsOf(model), before, after, update?.());
+}
+
+/** What is contradictory in the tensors of a user's model; undefined if nothing is. */
+export function faultOfTensors(tensors: readonly ListedTensor[]): string | undefined {
+  for (const { name, shape, trainable, kind, sameAs } of tensors) {
+    if (kind !== undefined && trainable === (kind !== 'trained')) {
+      return `"${name}" has the kind ${kind} and trainable: ${trainable}; leave trainable out`;
+    }
+    if (sameAs === undefined) continue;
+    const source = tensors.find((tensor) => tensor.name === sameAs && tensor.sameAs === undefined);
+    if (source?.shape.join() !== shape.join()) {
+      return `sameAs of "${name}" must name a tensor of the same shape that has no sameAs itself`;
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,32 @@
+/** What a user's program printed or failed with, as Orrery shows it. */
+import { stripVTControlCharacters } from 'node:util';
+import { printable } from '../../kernel/plain-words.ts';
+
+const lineLengthMax = 300;
+
+/** The distributions of common Python modules that are named otherwise. */
+const distributions: ReadonlyMap<string, string> = new Map(Object.entries({
+  PIL: 'pillow', sklearn: 'scikit-learn', skimage: 'scikit-image', cv2: 'opencv-python', yaml: 'pyyaml',
+  bs4: 'beautifulsoup4', dateutil: 'python-dateutil', dotenv: 'python-dotenv', hydra: 'hydra-core', pkg_resources: 'setuptools',
+}));
+
+/** The lines that are not blank, without colours and of a bounded length. */
+export function linesOf(output: string): string[] {
+  const lines = stripVTControlCharacters(output).replaceAll('\t', '    ').split(/[\r\n]+/u);
+  return lines.filter((line) => line.trim() !== '').map((line) => printable(line.trimEnd().slice(0, lineLengthMax)).toWellFormed());
+}
+
+/** The end of a message, which says how to get the module that `output` misses. It is empty if none is missed. */
+export function adviceOnModule(output: string): string {
+  // Python names the error in its last line. An earlier one may be a warning about an optional module.
+  const python = /No module named '?(\w{1,100})(\.?)/u.exec(linesOf(output).at(-1) ?? '');
+  if (python === null) {
+    const name = /Cannot find (?:package|module) '((?:@[\w.-]{1,100}\/)?\w[\w.-]{0,100})/u.exec(output)?.[1];
+    return name === undefined ? '' : `. Install it: npm install ${name}`;
+  }
+  const [, module = '', dot] = python;
+  if (module === 'orrery_trainer') return '. Keep the PYTHONPATH that Orrery sets, or install its folder sdk/python with pip';
+  // A missing submodule belongs to a package that is there, in another version.
+  const command = `pip install ${dot === '' ? '' : '--upgrade '}${distributions.get(module) ?? module}`;
+  return `. Unless it is a file of yours, install it for the Python of this command: ${command}`;
+}
