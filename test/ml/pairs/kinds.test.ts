@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
 import { countPerStep, level } from './every-kind-model.ts';
-import { expectKindsKept, expectWeighedBySamples, scenarioWith, trainedTensors, useProject } from './trial.ts';
+import { expectKindsKept, expectWeighedBySamples, scenarioWith, tensorsIn, trainedTensors, useProject } from './trial.ts';
 
 const folder = useProject();
 
@@ -76,4 +76,26 @@ test('a job on a chain keeps each kind, and weighs by samples', async () => {
   expectKindsKept(tensors);
   expect(tensors['counts']![0]).toBe(2 * countPerStep);
   expectWeighedBySamples(tensors['pull']!, 'the weights of a trained tensor');
+});
+
+test.each([
+  { topology: 'ring', compression: 'top-k' },
+  { topology: 'ring', compression: 'sign', aggregate: 'trimmed-mean', byzantine: 1 },
+  { topology: 'butterfly', aggregate: 'centered-clipping', byzantine: 1 },
+])('a swarm with %j sends nothing of parts that are wholly frozen', async (words) => {
+  const model = variantOf('declared', 'backbone', `firstWeights: (data) =>
+    ({ ...model.firstWeights(data), large: { shape: [100_000], values: new Float32Array(100_000).fill(1), kind: 'frozen' } })`);
+  const scenario = scenarioWith('swarm', { ...words, model });
+  const { findings, execution: { bytesByKind, outcome } } = await runScenario(scenario, { folder: folder() });
+  expect(findings).toEqual([]);
+  expect(bytesByKind['PartReduced']).toBeLessThan(100_000);
+  const tensors = tensorsIn(outcome.modelFile!);
+  expectKindsKept(tensors);
+  expect([...new Set(tensors['large']), tensors['counts']![0]]).toEqual([1, 2 * countPerStep]);
+});
+
+test('a tied tensor is personal under either name', async () => {
+  const words = { model: undefined, trainer: `exec "${process.execPath}" trainer.mjs` };
+  expect((await train(words))['head']).not.toEqual(new Float32Array(4));
+  expect((await train({ ...words, personal: ['twin'] }))['head']).toEqual(new Float32Array(4));
 });

@@ -75,12 +75,14 @@ export function scenarioWith(way: Way, words: object): Record<string, unknown> {
   };
 }
 
+export const tensorsIn = (file: Uint8Array): Tensors =>
+  Object.fromEntries(readSafetensors(file).tensors.map(({ name, values }) => [name, values]));
+
 /** The last model of a run that passes without a failed task. */
 export async function trainedTensors(scenario: Record<string, unknown>, folder: string): Promise<Tensors> {
   const { findings, observations, execution } = await runScenario(scenario, { folder, records: ['task-failed'] });
   expect([...observations, ...findings]).toEqual([]);
-  const { tensors } = readSafetensors(execution.outcome.modelFile!);
-  return Object.fromEntries(tensors.map(({ name, values }) => [name, values]));
+  return tensorsIn(execution.outcome.modelFile!);
 }
 
 const includes = (options: Options, pattern: RegExp): boolean => options.some(({ key, name }) => pattern.test(`${key} ${name}`));
