@@ -88,7 +88,7 @@ test.each(['SIGINT', 'SIGKILL'] as const)('%s leaves no process and no shared fi
 
 test('why, report and the explorer need no trainer; shrink starts it when that is allowed', async () => {
   const project = new TrainerProject({ trainer: planted('4 refuse') }, failing);
-  expect(await project.run()).toMatchObject({ verdict: 'stalled' });
+  expect(await project.run()).toMatchObject({ verdict: 'fail' });
   expect((await project.orrery('why', 'run')).stdout).toContain('why=told');
   const report = await project.orrery('report', 'run', '--out', 'page.html');
   expect(report.exitCode, report.stderr).toBe(0);
@@ -106,7 +106,7 @@ test('why, report and the explorer need no trainer; shrink starts it when that i
   onTestFinished(() => void vi.unstubAllEnvs());
   const shrunk = await project.orrery('shrink', 'run', '--out', 'found/small.yaml');
   expect(shrunk.exitCode, shrunk.stderr).toBe(0);
-  expect((await project.orrery('run', 'found/small.yaml', '--no-report')).stdout).toContain('verdict=stalled');
+  expect((await project.orrery('run', 'found/small.yaml', '--no-report')).stdout).toContain('verdict=fail');
   project.write('trainer.mjs', '');
   expect((await project.orrery('shrink', 'run')).stderr).toContain('trainer.mjs has changed');
 });

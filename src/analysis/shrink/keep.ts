@@ -9,6 +9,7 @@ import { dirname, join } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { failsTheSameWay } from '../../judge/failure-shape.ts';
 import { toHex } from '../../kernel/bytes.ts';
+import { programFileName } from '../../kernel/programs.ts';
 import { keepEarlierContent, refuseForeignFile } from '../../platform/own-files.ts';
 import type { FileKind } from '../../platform/own-files.ts';
 import { FolderRefused } from '../../platform/refused.ts';
@@ -89,7 +90,8 @@ async function refuseAnother(
   }
   const execution = await new TrialRunner().execute(loaded.scenario, { registry: loaded.registry, files: run.files });
   const { shape } = trialEnd(execution);
-  const isSame = execution.traceWithoutHeader === shrunk.execution.traceWithoutHeader;
+  // A trainer process may answer differently each time, so then only the failure has to recur.
+  const isSame = run.files.has(programFileName) || execution.traceWithoutHeader === shrunk.execution.traceWithoutHeader;
   if (isSame && shape !== null && failsTheSameWay(shape, shrunk.shape)) return;
   throw new FolderRefused(`the file of the shrunk scenario, ${file}, does not reproduce the shrunk run`, file);
 }

@@ -97,7 +97,7 @@ async function smallerSizes(smallest: Smallest): Promise<void> {
 }
 
 /**
- * Keeps the failing expectations and one `sometimes`, since a scenario must have at least one. The `sometimes` is one that holds in
+ * Keeps the failing expectations and one `sometimes` or `eventually`, which a scenario needs. The `sometimes` is one that holds in
  * the current run, so that the scenario passes once the bug is fixed.
  */
 export async function fewerExpectations(smallest: Smallest): Promise<void> {
@@ -105,7 +105,8 @@ export async function fewerExpectations(smallest: Smallest): Promise<void> {
   const { expectations } = evaluationOptions(scenario, registry);
   const failing = scenario.expect.filter((_, place) => expectations[place]!.property.name === shape.property);
   const happening = await somethingThatHappens(smallest);
-  const needed = [...failing, ...(failing.some(({ kind }) => kind === 'sometimes') ? [] : [happening])];
+  const hasEnough = failing.includes(happening) || failing.some(({ kind }) => kind === 'sometimes');
+  const needed = [...failing, ...(hasEnough ? [] : [happening])];
   const all = [...needed, ...scenario.expect.filter((line) => !failing.includes(line) && !isSameLine(line, happening))];
   if (await smallest.offer({ ...scenario, expect: needed })) return;
   await smallestFailingPart(all.slice(needed.length), (kept) => smallest.offer({ ...scenario, expect: [...needed, ...kept] }));
@@ -124,7 +125,8 @@ async function somethingThatHappens({ scenario, registry, trials }: Smallest): P
   const { expectations } = evaluationOptions(asking, registry);
   const { summary } = await trials.execute(asking);
   const place = expectations.findIndex(({ property }) => (summary.sometimes[property.name] ?? 0) > 0);
-  return present(asking.expect[Math.max(place, 0)], 'a "sometimes" of a scenario, which states at least one');
+  const found = asking.expect[place] ?? stated[0] ?? scenario.expect.find(({ kind }) => kind === 'eventually');
+  return present(found, 'a "sometimes" or "eventually" of a scenario, which states at least one');
 }
 
 /** Removes `buggify`, the warm start and reseeds, if the failure does not need them. */
