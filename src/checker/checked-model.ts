@@ -100,9 +100,17 @@ function watcherOf<State>(model: Model<State, unknown>): Watch<State> {
     }
   };
   return (what, call, expected) => {
+    const takesBooleans = expected?.accepts(true) === true;
     let callsLeft = model.immutable === true ? 0 : comparedCallsMax;
     return (state, ...rest) => {
-      if (callsLeft === 0) return callUser(what, () => call(state, ...rest), expected);
+      if (callsLeft === 0) {
+        try {
+          const answer = call(state, ...rest);
+          return takesBooleans && typeof answer === 'boolean' ? answer : checkedAnswer(what, answer, expected);
+        } catch (error) {
+          throw thrownBy(what, error);
+        }
+      }
       callsLeft -= 1;
       const hasWords = write(state, before);
       const answer = callUser(what, () => call(state, ...rest), expected);
@@ -121,7 +129,11 @@ function checkedNext<State, Action>(next: Model<State, Action>['next'], watch: W
   return (state, action) => {
     if (callsLeft > 0) {
       callsLeft -= 1;
-      return watched(state, action);
+      const before = contentsIfAny(action);
+      const after = watched(state, action);
+      // That is harmless where `actions` makes new ones each time.
+      if (before !== contentsIfAny(action)) warnOnce(`${what} changed its action in place: change a copy`);
+      return after;
     }
     try {
       const after = next(state, action);
@@ -130,6 +142,14 @@ function checkedNext<State, Action>(next: Model<State, Action>['next'], watch: W
       throw thrownBy(what, error);
     }
   };
+}
+
+function contentsIfAny(action: unknown): string | undefined {
+  try {
+    return contentsOf(action);
+  } catch {
+    return undefined; // It contains itself.
+  }
 }
 
 type Fingerprint<State> = (state: State, words: WordWriter) => unknown;

@@ -77,9 +77,9 @@ export function forwardLogs(child: ChildProcess): void {
 }
 
 /** A child process logs to standard output, because its standard error is kept for the report of its death. */
-export function logToParent(child: 'worker' | 'node'): void {
+export function logToParent(child: 'pool' | 'node'): void {
   output = (text) => process.stdout.write(text);
   process.stdout.on('error', () => undefined); // The reader may have gone.
-  namesSeeds = child === 'worker';
-  linesLeft = child === 'worker' ? workerLinesMax : Infinity;
+  namesSeeds = child === 'pool';
+  linesLeft = child === 'pool' ? workerLinesMax : Infinity;
 }

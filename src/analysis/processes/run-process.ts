@@ -24,7 +24,7 @@ let ready: Promise<Ready> | undefined;
 
 async function prepareProcess(setup: ProcessSetup): Promise<Ready> {
   installNodeTripwires();
-  logToParent('worker');
+  logToParent('pool');
   const sources = await Promise.all(setup.scenarios.map((source) => PreparedSource.load(source, setup.dataFolder ?? undefined)));
   await startBackendOnNode();
   return { setup, sources };

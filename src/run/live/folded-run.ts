@@ -85,7 +85,7 @@ export class FoldedRun {
       return entry.entry === 'end' ? undefined : `its step throws "${following.thrown}", and the journal goes on with ${entry.entry}`;
     }
     if (entry.entry !== 'input') return following.life.compare(entry);
-    if (entry.number !== following.inputs) return `the journal goes on with event ${entry.number}: those between are missing`;
+    if (entry.number !== following.inputs) return `the journal goes on with input ${entry.number}: those between are missing`;
     following.inputs += 1;
     try {
       return this.#withoutSender(node, entry) ?? following.life.take(entry);
@@ -105,10 +105,10 @@ export class FoldedRun {
     if (step === undefined) return `it holds the frame "${identity}", which no node sent`;
     const isItsCause = cause?.node === from && cause.incarnation === frame.incarnation && cause.number === step;
     if (isItsCause) return undefined;
-    return `it holds the frame "${identity}" as said in event ${cause?.number} of ${cause?.node}, and event ${step} of ${from} sent it`;
+    return `it holds the frame "${identity}" as said in input ${cause?.number} of ${cause?.node}, and input ${step} of ${from} sent it`;
   }
 }
 
 function placeOf({ node, incarnation }: PlacedEntry, event: number, words: string): string {
-  return `${node}, life ${incarnation}, event ${event}: ${words}`;
+  return `${node}, life ${incarnation}, input ${event}: ${words}`;
 }

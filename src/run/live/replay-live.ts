@@ -165,7 +165,7 @@ class LiveReplay {
 
   /** The run's trace was built from the journals, so it has the same inputs in the same order. */
   #againstTrace({ node, incarnation }: PlacedEntry, { number, input }: InputTaken, record?: TraceRecord): string | undefined {
-    const where = `${node}, life ${incarnation}, event ${number}`;
+    const where = `${node}, life ${incarnation}, input ${number}`;
     if (record === undefined) return `${where}: the run's trace ends before it`;
     const { breakPoint } = this.#request;
     if (breakPoint !== undefined && record.sequence >= breakPoint.event) this.#stopBefore(record, input.event.type);

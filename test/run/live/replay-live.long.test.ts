@@ -85,7 +85,7 @@ test('a changed command is named by node, life, event and field, with both value
   const { exitCode, words } = await command('replay', run);
   expect(exitCode, words).toBe(24);
   const difference = 'what it asks for differs in message.round: the journal has 7, and its inputs give 3';
-  expect(words).toContain(`aggregator-00, life 0, event ${event}: ${difference}`);
+  expect(words).toContain(`aggregator-00, life 0, input ${event}: ${difference}`);
 });
 
 test.each(['input', 'command'] as const)('a missing %s is named', async (kind) => {
@@ -93,7 +93,7 @@ test.each(['input', 'command'] as const)('a missing %s is named', async (kind) =
   rewrite(run, 'client-00', 0, (entries) => entries.toSpliced(entries.findLastIndex(({ entry }) => entry === kind), 1));
   const { exitCode, words } = await command('replay', run);
   expect(exitCode, words).toBe(24);
-  expect(words).toContain('client-00, life 0, event');
+  expect(words).toContain('client-00, life 0, input');
 });
 
 test('a journal that lacks its end is told from one that a kill cut short', async () => {
@@ -116,7 +116,7 @@ test('a node without a journal is named, and a frame that nobody sent', async ()
   });
   const { exitCode, words } = await command('replay', other);
   expect(exitCode, words).toBe(24);
-  expect(words).toMatch(/client-00, life 0, event \d+: it holds the frame ".* \/40", which no node sent/u);
+  expect(words).toMatch(/client-00, life 0, input \d+: it holds the frame ".* \/40", which no node sent/u);
 });
 
 test('another configuration than the one of the run is said in words', async () => {
