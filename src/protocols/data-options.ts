@@ -6,7 +6,7 @@ import { printable } from '../kernel/plain-words.ts';
 import { classesMax, DatasetRefused, encodeDataset, sampleSideMax } from '../ml/data/dataset.ts';
 import type { Dataset, DatasetSplit } from '../ml/data/dataset.ts';
 import { datasets, findDataset } from '../ml/data/datasets.ts';
-import { encodingOf, fitTo, parseEncoding } from '../ml/data/encoding.ts';
+import { encodingOf, fitTo } from '../ml/data/encoding.ts';
 import type { Encoding } from '../ml/data/encoding.ts';
 import { ownFormats, ownName } from '../ml/data/own-options.ts';
 import type { OwnFormat, OwnOptions } from '../ml/data/own-options.ts';
@@ -17,7 +17,7 @@ import { mergedSamplesMax } from '../ml/merging/merge.ts';
 import { SectionRefused } from './define.ts';
 import type { PrepareInput } from './define.ts';
 import { withDefault } from './quantities.ts';
-import { earlierMarks, isPersonal, provenanceMarks } from './training/provenance.ts';
+import { earlierMarks, encodingIn, isPersonal, provenanceMarks } from './training/provenance.ts';
 import type { SectionProvenance, StartWords } from './training/provenance.ts';
 
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
@@ -172,7 +172,7 @@ function notesOnEarlierModel(words: DataWords, input: Pick<PrepareInput, 'files'
   const marks = earlierMarks(words, input.files);
   if (marks === undefined) return [];
   const format = ownName(words.dataset)?.format;
-  const hasEncoding = parseEncoding(marks[provenanceMarks.encoding]) !== undefined;
+  const hasEncoding = encodingIn(marks) !== undefined;
   if (hasEncoding && format !== undefined) {
     const { differences = [] } = loadParts(words, input);
     return differences.length === 0 ? [] : [`The earlier model was trained on other data. ${differences.join(' ')}`];
@@ -230,7 +230,7 @@ export function loadParts(words: DataWords, { files, gunzip }: Pick<PrepareInput
     refuseTooMany(parts.train.labels.length);
     const samples = definition.samples?.({ files, gunzip });
     if (samples === undefined) return parts;
-    const earlier = parseEncoding(earlierMarks(words, files)?.[provenanceMarks.encoding]);
+    const earlier = encodingIn(earlierMarks(words, files) ?? {});
     return fittedParts(parts, encodingOf(samples, parts, ownOptionsOf(words)), earlier);
   } catch (error) {
     if (error instanceof DatasetRefused) throw new SectionRefused(error.message, ['dataset']);

@@ -1,10 +1,11 @@
 /** Leaves the last and the best model that a live node reported in its folder, as a run does in its own. */
 import { hash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { RoleDefinition } from '../actors/define.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { JournalEntry } from '../node/host/journal-entry.ts';
+import { createFile } from '../platform/whole-file.ts';
 import type { RunOutcome } from '../protocols/define.ts';
 import type { NodeProvenance } from '../protocols/provenance.ts';
 import type { LiveNetwork } from './live-network.ts';
@@ -48,6 +49,7 @@ export class ModelKeeper {
   };
 
   readonly wrote = (entry: JournalEntry): void => {
+    if (entry.entry === 'life') this.#begin();
     if (entry.entry !== 'observed' || entry.kind !== this.#outcome?.kind) return;
     const [round, blob] = [entry.data[this.#outcome.roundField], entry.data[this.#outcome.modelField]];
     if (typeof round !== 'number' || typeof blob !== 'string' || round < (this.#latest?.round ?? 0)) return;
@@ -80,7 +82,16 @@ export class ModelKeeper {
     log.say('info', `wrote the model of round ${round} to ${file}`);
   }
 
-  /** Before the first write, moves the files of another training, or of the user, out of its way. */
+  /** Once a new training has records, a restart could not tell its files from those of the one before. */
+  #begin(): void {
+    try {
+      this.#setEarlierAside();
+    } catch (error) {
+      this.#parts.log.say('warn', `an earlier model was not set aside: ${(error as Error).message}`);
+    }
+  }
+
+  /** Copies the files of another training, or of the user. The last model stays too, because `start` may name it. */
   #setEarlierAside(): void {
     const { folder, log, provenance } = this.#parts;
     if (this.#ownsFiles || provenance === undefined) return;
@@ -89,9 +100,9 @@ export class ModelKeeper {
       const bytes = existsSync(file) ? new Uint8Array(readFileSync(file)) : undefined;
       if (bytes === undefined || provenance.continues(bytes)) continue;
       const aside = join(folder, 'earlier-models', `${hash('sha256', bytes).slice(0, 12)}-${name}`);
-      mkdirSync(dirname(aside), { recursive: true });
-      renameSync(file, aside);
-      log.say('warn', `${file} is not of this training, and is now ${aside}`);
+      if (!existsSync(aside)) createFile(aside, bytes, { flush: true });
+      if (name === fileNames.best) rmSync(file);
+      log.say('warn', `${file} is not of this training, and is kept as ${aside}`);
     }
     this.#ownsFiles = true;
   }

@@ -68,9 +68,13 @@ export async function openProvenance(
     await keeper.save(folder.records);
     const sections = { ...network.sections, [key]: provenance.section };
     const config = { ...specification.config, [configures]: forActors(provenance.section) };
-    return { keeper, loaded: { ...loaded, network: { ...network, sections }, specification: { ...specification, config } } };
+    return {
+      keeper, loaded: { ...loaded, network: { ...network, sections }, specification: { ...specification, config } },
+    };
   } catch (error) {
-    if (error instanceof SaveFailed) throw new NodeRefused(`the records in ${path} cannot be written: make room on the disk`);
+    if (error instanceof SaveFailed) {
+      throw new NodeRefused(`the records in ${path} cannot be written: make room on the disk`);
+    }
     throw refusalOf(error) ?? error;
   } finally {
     folder?.close();

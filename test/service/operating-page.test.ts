@@ -7,6 +7,7 @@ import { metricTable } from '../../src/node/telemetry/metric-table.ts';
 import type { MetricName, MetricRow } from '../../src/node/telemetry/metric-table.ts';
 import { trainingWork } from '../../src/actors/learning/training-work.ts';
 import { systems } from '../../src/actors/systems.ts';
+import { SystemGauges } from '../../src/node/telemetry/system-gauges.ts';
 
 const textOf = (name: string): string => readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8');
 
@@ -29,6 +30,16 @@ it('every metric has its row, and a name as Prometheus wants it', () => {
   const ofWork = gauges.map(({ name, about }) => `| \`${name}\` | gauge |  | ${about} |`);
   expect(tableOf('metric')).toEqual([...rows, ...ofWork]);
   for (const [name, { type }] of metrics) expect(name.endsWith('_total'), name).toBe(type === 'counter');
+});
+
+it('the height of a chain is that of its newest final block', () => {
+  const followed = new SystemGauges(systems.flatMap((system) => system.gauges ?? []), { role: 'validator', config: {}, vault: () => [] });
+  for (const [kind, height] of [['chain-restored', 3], ['block-finalized', 4], ['block-proposed', 5]] as const) {
+    followed.wrote({ at: 0, entry: 'observed', kind, data: { height } });
+  }
+  const shown = new Metrics();
+  followed.showIn(shown);
+  expect(shown.text().match(/^orrery_.*/gmu)).toEqual(['orrery_chain_height 4']);
 });
 
 it('the exit codes are those of the program', () => {

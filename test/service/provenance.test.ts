@@ -4,6 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
 import { openNodeFolder } from '../../src/node/storage/open-node-folder.ts';
+import { withHash } from '../../src/protocols/personal-data/documents.ts';
 import { loadNode } from '../../src/service/load-node.ts';
 import { readNodeConfiguration } from '../../src/service/node-configuration.ts';
 import { NodeLog } from '../../src/service/node-log.ts';
@@ -88,7 +89,10 @@ test('an artifact has the weakest settings that trained its model, and metrics h
   await project.train({});
   const { spent } = (await project.accounts())['ada']!;
   const truth = { private: true, epsilon: spent, noiseMultiplier: 2, delta: 1e-5, clip: 1, samplingRate: 0.5, rounds: 1 };
-  expect(await project.artifact(noisier)).toMatchObject(truth);
+  const artifact = await project.artifact(noisier);
+  expect(artifact).toMatchObject(truth);
+  project.write('false.json', JSON.stringify(withHash({ ...(artifact as object), noiseMultiplier: 20 })));
+  expect(await project.refusal('privacy verify false.json --model model.safetensors')).toContain('2 instead of 20');
 
   const [port] = await freePorts(1);
   await project.start('worker-00', {}, { control: `127.0.0.1:${port}` });

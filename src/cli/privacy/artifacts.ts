@@ -8,14 +8,14 @@ import { consentFaults, faultOfConsent } from '../../protocols/personal-data/con
 import {
   Artifact, artifactLines, artifactSchemaId, artifactUnder, assumptionLines, contradictionIn, hasPrivacy, privateTermsOf,
 } from '../../protocols/private-training/artifact.ts';
-import { deployedMarks, provenanceMarks, trainedOf } from '../../protocols/training/provenance.ts';
+import { deployedMarks, marksIn, provenanceMarks, trainedOf } from '../../protocols/training/provenance.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { checked, checkedConsent, now, readBytes, readDocuments, schemaIdOf, writeLines } from './document-files.ts';
 import type { Found } from './document-files.ts';
 import { nameOf } from './flag-values.ts';
-import { recordedClaim } from './recorded-claim.ts';
+import { compareWithRecord, recordedClaim } from './recorded-claim.ts';
 import { loadTraining, withoutPrivacy } from './training-scenario.ts';
 
 export interface ArtifactFlags {
@@ -73,7 +73,8 @@ function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
   const document = checked<Artifact>(found, artifactSchemaId, Artifact, 'an artifact');
   const contradiction = contradictionIn(document);
   if (contradiction !== undefined) throw new CommandRefused(`${where} is not a valid artifact: ${contradiction}`);
-  const digest = model === undefined ? undefined : toHex(sha256Node(readBytes(model, modelMebibytesMax)));
+  const bytes = model === undefined ? undefined : readBytes(model, modelMebibytesMax);
+  const digest = bytes && toHex(sha256Node(bytes));
   if (digest !== undefined && digest !== document.model.sha256) {
     throw new CommandRefused(`${model} is not the model of ${where}: its SHA-256 is ${digest}, and not ${document.model.sha256}`);
   }
@@ -82,6 +83,7 @@ function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
   return [
     `The artifact of ${printable(job)} (${mechanism}, ${counted(rounds, 'round')}) is intact; ${ofModel}.`, ...artifactLines(document),
     ...(document.private ? ['This assumes:', ...assumptionLines(guarantees)] : []),
+    ...(document.private && bytes !== undefined ? compareWithRecord(document, model!, marksIn(bytes) ?? {}) : []),
   ];
 }
 

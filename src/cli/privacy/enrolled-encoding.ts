@@ -35,9 +35,13 @@ function whyLossy(from: Encoding, to: Encoding): string | undefined {
 
 /** A number that is constant in the data set is stored as 0. */
 function storedColumns({ columns, features }: Encoding): string[] {
-  if (columns === null) return features?.deviations.flatMap((deviation, at) => (deviation === 0 ? [] : `${at + 1}`)) ?? [];
+  if (columns === null) {
+    return features?.deviations.flatMap((deviation, at) => (deviation === 0 ? [] : `${at + 1}`)) ?? [];
+  }
   const isStored = (slot: number): boolean => features?.deviations[slot] !== 0;
-  return [...placedColumns(columns)].filter(([, { kind, slot }]) => kind === 'texts' || isStored(slot)).map(([name]) => name);
+  return [...placedColumns(columns)]
+    .filter(([, { kind, slot }]) => kind === 'texts' || isStored(slot))
+    .map(([name]) => name);
 }
 
 /** The rows in one encoding, or why there is none. Throws `DatasetRefused`. */

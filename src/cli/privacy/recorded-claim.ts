@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import { parseJson } from '../../ml/data/encoding.ts';
 import type { Metadata } from '../../ml/models/safetensors.ts';
 import { roundsWithinBudget } from '../../protocols/private-training/artifact.ts';
+import type { Artifact } from '../../protocols/private-training/artifact.ts';
 import {
   isNoised, noiseDifference, RecordedTerms, weakestOf, withoutNoise,
 } from '../../protocols/private-training/terms.ts';
@@ -38,7 +39,8 @@ export function recordedClaim(
   const alike = noised.filter(({ privacy }) => privacy.mechanism === noised[0]!.privacy.mechanism);
   const terms = weakestOf(alike);
   // Under dp-fedavg a worker charges for its own noise, but relies on that of the others too.
-  const isOverdrawn = alike.length > 1 && terms.privacy.mechanism === 'dp-fedavg' && Number.isInteger(round) && round > 0
+  const isOverdrawn = alike.length > 1 && terms.privacy.mechanism === 'dp-fedavg' && Number.isInteger(round)
+    && round > 0
     && roundsWithinBudget(terms.privacy, 2, round) < round;
   const difference = noiseDifference(terms.privacy, planned?.privacy ?? null);
   const doubts = [
@@ -47,8 +49,24 @@ export function recordedClaim(
     isOverdrawn && 'its rounds had different settings, and the weakest exceed the budget',
   ];
   const notes = [
-    alike.length > 1 && 'The settings differed between rounds or nodes. The artifact counts the weakest for all rounds.',
+    alike.length > 1
+      && 'The settings differed between rounds or nodes. The artifact counts the weakest for all rounds.',
     difference !== undefined && `The artifact follows the model's record, not the scenario: ${difference}.`,
   ];
   return { terms, doubts: doubts.filter((doubt) => doubt !== false), notes: notes.filter((note) => note !== false) };
+}
+
+/** Warnings about an artifact that says `private`. Throws `CommandRefused` if its model's record contradicts it. */
+export function compareWithRecord(artifact: Artifact, file: string, metadata: Metadata): string[] {
+  const claim = recordedClaim(file, metadata, artifact.rounds, undefined);
+  if (claim === undefined) {
+    const advice = 'compare its ε with `orrery privacy spent` at every worker';
+    return [`Warning: ${file} does not record its settings, so nothing shows that noise was added: ${advice}.`];
+  }
+  const { mechanism, delta, clip, noiseMultiplier, samplingRate } = artifact;
+  const { privacy } = claim.terms;
+  const difference = noiseDifference(privacy, { ...privacy, mechanism, delta, clip, noiseMultiplier, samplingRate });
+  const why = difference ?? claim.doubts[0];
+  if (why === undefined) return [];
+  throw new CommandRefused(`the record in ${file} contradicts its artifact (${why}): write the artifact again`);
 }

@@ -1,4 +1,7 @@
-/** What the inputs and outputs of a model mean: columns, categories, classes and scaling. Model files carry it as JSON. */
+/**
+ * What the inputs and outputs of a model mean: columns, categories, classes and scaling.
+ * Model files carry it as JSON.
+ */
 import * as Schema from 'effect/Schema';
 import type { DatasetSplit, Scale } from './dataset.ts';
 import type { OwnOptions } from './own-options.ts';
@@ -91,7 +94,9 @@ function lacking(names: readonly string[], among: readonly string[]): string[] {
 
 /** Why data cannot be matched by name to a model's encoding; undefined if they can. */
 export function whyUnmatched(data: Encoding, model: Encoding): string | undefined {
-  if (data.predicts !== model.predicts) return `the model predicts ${model.predicts}, and the data have ${data.predicts}`;
+  if (data.predicts !== model.predicts) {
+    return `the model predicts ${model.predicts}, and the data have ${data.predicts}`;
+  }
   const unknown = lacking(data.outputs, model.outputs);
   if (unknown.length > 0 || (data.predicts === 'numbers' && data.outputs.length < model.outputs.length)) {
     const found = fewOf([...new Set([...unknown, ...data.outputs])]);
@@ -131,7 +136,9 @@ function withNewNames(data: readonly string[], model: readonly string[], what: s
   return model.map((name) => successors.get(name) ?? name);
 }
 
-function fittedColumns(data: readonly FeatureReading[], model: readonly FeatureReading[], notes: string[]): FeatureReading[] {
+function fittedColumns(
+  data: readonly FeatureReading[], model: readonly FeatureReading[], notes: string[],
+): FeatureReading[] {
   const names = withNewNames(namesOf(data), namesOf(model), 'columns', notes);
   const surplus = lacking(namesOf(data), names);
   if (surplus.length > 0) notes.push(`Columns that it has no weights for are left out: ${fewOf(surplus)}.`);
@@ -181,8 +188,8 @@ export function fitTo(data: Encoding, model: Encoding): Fit | string {
   const named = { ...model, columns, label: data.label, outputs, features: data.features };
   const why = whyUnmatched(data, named);
   if (why !== undefined) return why;
-  if (data.predicts === 'classes' && data.label !== model.label) {
-    notes.push(`It learned the column ${quoted(model.label ?? '')}, and now learns ${quoted(data.label ?? '')}.`);
+  if (data.predicts === 'classes' && model.label !== null && data.label !== model.label) {
+    notes.push(`It learned the column ${quoted(model.label)}, and now learns ${quoted(data.label ?? '')}.`);
   }
   const scaled = (part: 'features' | 'targets'): Scaling => {
     const [before, now] = [model, data].map((encoding) => (encoding[part] === null ? 'raw' : 'standardised'));
@@ -190,6 +197,8 @@ export function fitTo(data: Encoding, model: Encoding): Fit | string {
     return fittedScaling(data, model, named, part);
   };
   const encoding = { ...named, features: scaled('features'), targets: scaled('targets') };
-  if (!isSame(encoding, data)) notes.unshift('The data are matched by name to its features and classes, and take its scaling.');
+  if (!isSame(encoding, data)) {
+    notes.unshift('The data are matched by name to its features and classes, and take its scaling.');
+  }
   return { encoding, notes };
 }

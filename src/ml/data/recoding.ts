@@ -38,7 +38,9 @@ function sourcesOf(from: Encoding, to: Encoding): Source[] {
   });
 }
 
-function converted(values: Float32Array, width: number, sources: readonly Source[], from: Scaling, to: Scaling): Float32Array {
+function converted(
+  values: Float32Array, width: number, sources: readonly Source[], from: Scaling, to: Scaling,
+): Float32Array {
   const [before, after, rows] = [scaleOf(from, width), scaleOf(to, sources.length), values.length / width];
   const result = new Float32Array(rows * sources.length);
   for (const [at, source] of sources.entries()) {

@@ -1,4 +1,7 @@
-/** Records that a live node's host keeps: its provenance and its best model. Backups hold them; the actor never sees them. */
+/**
+ * Records that a live node's host keeps: its provenance and its best model.
+ * Backups hold them; the actor never sees them.
+ */
 import { BlobStore, isBlobRef } from '../../kernel/blobs.ts';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { decode, encode } from '../../kernel/codec.ts';
@@ -29,7 +32,9 @@ export function readAllRecords(store: RecordStore): AllRecords {
     .map(([key, record]) => [key, (record as ValueMap | null)?.['value'] ?? null] as const);
   const { [provenanceKey]: ref = null, [bestModelKey]: best, ...records } =
     Object.fromEntries(values.filter(([, value]) => value !== null));
-  return { records, blobs, stored: isBlobRef(ref) ? decode(blobs.get(ref)) : undefined, best: best as BestModel | undefined };
+  return {
+    records, blobs, stored: isBlobRef(ref) ? decode(blobs.get(ref)) : undefined, best: best as BestModel | undefined,
+  };
 }
 
 /** Rejects with `SaveFailed`. */

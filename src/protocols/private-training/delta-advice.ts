@@ -34,7 +34,8 @@ export function deltaAdvice(words: Words, workers: number): string[] {
   const ofWorkers = mechanism === 'dp-fedavg' ? largeDelta(delta, workers, 'worker') : [];
   if (ofWorkers.length > 0) return ofWorkers;
   if (words.consent?.rows === 'enrolled') {
-    const found = `training.privacy.delta ${delta} is too large if ${Math.ceil(1 / delta)} or more persons are enrolled`;
+    const found =
+      `training.privacy.delta ${delta} is too large if ${Math.ceil(1 / delta)} or more persons are enrolled`;
     return delta > enrolledDeltaMax ? [`${found}. Choose it well below 1 / persons of all workers.`] : [];
   }
   const rowsPerPerson = rowsPerPersonOf(words);
@@ -46,7 +47,9 @@ export function deltaAdvice(words: Words, workers: number): string[] {
 export function notesOnDelta(words: Words, input: Pick<PrepareInput, 'files' | 'gunzip'>): string[] {
   const { privacy, consent, model, dataset } = words;
   const rowsPerPerson = rowsPerPersonOf(words);
-  if (privacy === undefined || rowsPerPerson === undefined || consent?.rows === 'enrolled' || model === 'bowl') return [];
+  if (privacy === undefined || rowsPerPerson === undefined || consent?.rows === 'enrolled' || model === 'bowl') {
+    return [];
+  }
   if (ownName(dataset) === undefined && privacy.delta < 1 / builtInRowsMax) return [];
   try {
     const persons = Math.ceil(loadParts(words, input).train.labels.length / rowsPerPerson);

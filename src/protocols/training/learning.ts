@@ -20,6 +20,7 @@ import { withDefault } from '../quantities.ts';
 import { dataFiles, dataWords, filePath, prepareData } from '../data-options.ts';
 import type { DataOptions } from '../data-options.ts';
 import { modelFor, ModelWord } from './model.ts';
+import { withMisfit } from './provenance.ts';
 import { modelOfTrainer } from './trainer.ts';
 
 export { notesOnData, partitionAdvice, tableAdvice } from '../data-options.ts';
@@ -93,11 +94,12 @@ export function prepareLearning(words: LearningWords, input: PrepareInput, check
   if (train !== undefined) checkData?.(train);
   if (train !== undefined && 'trainer' in words) {
     const { model, weights } = modelOfTrainer(input, train, words);
-    return { ...options, model, rate: rateOf(words), start: startOf(words, model, input) ?? input.write(bytesOfFloats(weights)) };
+    const start = startOf(words, model, options, input) ?? input.write(bytesOfFloats(weights));
+    return { ...options, model, rate: rateOf(words), start };
   }
   const model: Model = train === undefined ? { name: 'bowl', dimensions: words.dimensions } : modelFor(words, train, input);
   const weight = train === undefined ? quadraticWeight(input) : {};
-  return { ...options, model, rate: rateOf(words), start: startOf(words, model, input), ...weight };
+  return { ...options, model, rate: rateOf(words), start: startOf(words, model, options, input), ...weight };
 }
 
 /** Many workers of the quadratic model claim fewer samples each, so that a round can weigh them all. */
@@ -106,12 +108,12 @@ function quadraticWeight({ counts }: PrepareInput): Pick<LearningOptions, 'sampl
   return samplesEach < quadraticSamplesPerWorker ? { samplesEach } : {};
 }
 
-function startOf({ start }: LearningWords, model: Model, { files, write }: PrepareInput): BlobRef | null {
+function startOf({ start }: LearningWords, model: Model, data: DataOptions, { files, write }: PrepareInput): BlobRef | null {
   if (start === 'drawn') return null;
   try {
     return write(bytesOfFloats(parametersOfFile(model, present(files.get(start), `the file ${start}`))));
   } catch (error) {
-    if (error instanceof SafetensorsRefused) throw new SectionRefused(`${start}: ${error.message}`, ['start']);
-    throw error;
+    if (!(error instanceof SafetensorsRefused)) throw error;
+    throw new SectionRefused(`${start}: ${withMisfit(error.message, data.modelProvenance)}`, ['start']);
   }
 }

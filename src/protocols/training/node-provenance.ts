@@ -19,7 +19,8 @@ import { areEqual, Period, periodsMax, storedModelFile, unrecorded } from './sto
 import type { StoredProvenance } from './stored-provenance.ts';
 
 /** Digests of an encoding: of its names in any order, of their order, and of its scaling. */
-const DataDigests = Schema.NullOr(Schema.Struct({ names: Schema.String, order: Schema.String, scaling: Schema.String }));
+const DataDigests =
+  Schema.NullOr(Schema.Struct({ names: Schema.String, order: Schema.String, scaling: Schema.String }));
 const Statement = Schema.Struct({ terms: RecordedTerms, periods: Schema.Array(Period), data: DataDigests });
 type Statement = typeof Statement.Type;
 

@@ -1,6 +1,8 @@
 /** The settings that a model file carries in its metadata, and how a later training finds them. */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { parseEncoding, parseJson } from '../../ml/data/encoding.ts';
+import type { Encoding } from '../../ml/data/encoding.ts';
 import { ownName } from '../../ml/data/own-options.ts';
 import { modelFileMarks, modelFileOf } from '../../ml/models/model-file.ts';
 import type { Model } from '../../ml/models/models.ts';
@@ -77,6 +79,16 @@ export function marksIn(file: Uint8Array): Metadata | undefined {
     if (error instanceof SafetensorsRefused) return undefined;
     throw error;
   }
+}
+
+/** A peer's model file describes its table under the key `data` instead. */
+export function encodingIn(marks: Metadata): Encoding | undefined {
+  if (provenanceMarks.encoding in marks) return parseEncoding(marks[provenanceMarks.encoding]);
+  const { classes, features, means, deviations }: Record<string, unknown> = Object(parseJson(marks['data']));
+  return parseEncoding(JSON.stringify({
+    kind: 'columns', shape: [1, 1, Array.isArray(means) ? means.length : 0], columns: features, label: null,
+    predicts: 'classes', outputs: classes, features: { means, deviations }, targets: null,
+  }));
 }
 
 /** The files of a run's folder from which a training resumes. */

@@ -36,8 +36,11 @@ function progressOf({ role, records }: NodeAtStart, earlier: StoredProvenance | 
     const { round, model } = newestModelIn(records);
     return { hasState: model !== null, round, model };
   }
-  const isWeights = ({ bytes }: BlobRef): boolean => earlier === undefined || bytes === 4 * parameterCount(earlier.model);
-  return { hasState: role === 'worker' ? 'trained' in records : blobsIn(records).some(isWeights), round: 0, model: null };
+  const hasWeights = ({ bytes }: BlobRef): boolean =>
+    earlier === undefined || bytes >= 4 * parameterCount(earlier.model);
+  return {
+    hasState: role === 'worker' ? 'trained' in records : blobsIn(records).some(hasWeights), round: 0, model: null,
+  };
 }
 
 function refusal({ role }: NodeAtStart, difference: string): string {
@@ -45,7 +48,9 @@ function refusal({ role }: NodeAtStart, difference: string): string {
   return `${difference}. Nothing was changed: restore the scenario and its data, or ${anew} to begin a new training`;
 }
 
-function whyOtherModel(node: NodeAtStart, earlier: StoredProvenance | undefined, held: BlobRef | null): string | undefined {
+function whyOtherModel(
+  node: NodeAtStart, earlier: StoredProvenance | undefined, held: BlobRef | null,
+): string | undefined {
   const { model } = trainedOf(node.section);
   const wanted = `than that of the scenario (${sizedModelWords(model)})`;
   if (earlier !== undefined && !haveSameTensors(earlier.model, model)) {
@@ -73,7 +78,9 @@ function inEncoding({ section, shared }: NodeAtStart, text: string | undefined, 
   return { ...section, ...Object.fromEntries(parts), modelProvenance: adapted };
 }
 
-function continuedSection(node: NodeAtStart, earlier: StoredProvenance | undefined, warnings: string[]): ValueMap | string {
+function continuedSection(
+  node: NodeAtStart, earlier: StoredProvenance | undefined, warnings: string[],
+): ValueMap | string {
   const marks = marksOf(trainedOf(node.section));
   for (const key of earlier === undefined ? [] : [provenanceMarks.model, provenanceMarks.dataset]) {
     const [before = 'data of your own', now = 'data of your own'] = [earlier?.marks[key], marks[key]];
@@ -109,7 +116,9 @@ function periodsOf(
     : termsBehind(recorded, since);
   for (const past of distinct(before)) {
     const difference = past === null ? undefined : noiseDifference(past.privacy, terms.privacy);
-    if (difference !== undefined) warnings.push(`earlier rounds had ${difference}: an artifact counts the weaker settings`);
+    if (difference !== undefined) {
+      warnings.push(`earlier rounds had ${difference}: an artifact counts the weaker settings`);
+    }
     if (past === null && terms.privacy !== null) {
       warnings.push('an earlier Orrery did not record the settings of this training: no artifact will call it private');
     }
@@ -119,7 +128,9 @@ function periodsOf(
 
 function open(node: NodeAtStart, isFederated: boolean): ReturnType<OpenProvenance> {
   const { role, stored } = node;
-  if (stored !== undefined && !Schema.is(StoredProvenance)(stored)) return 'a later Orrery wrote its records: use that one';
+  if (stored !== undefined && !Schema.is(StoredProvenance)(stored)) {
+    return 'a later Orrery wrote its records: use that one';
+  }
   const progress = progressOf(node, stored);
   const earlier = progress.hasState ? stored : undefined;
   const warnings: string[] = [];

@@ -55,6 +55,12 @@ test.each([['tree', 'ash'], ['site', 'east'], ['site', 'north'], ['age', 289]])(
   expect(later).toMatchObject({ samples: closeTo(first.samples.filter(isKept)), marks: first.marks });
 });
 
+test("a peer's model is matched too", () => {
+  const { outputs, columns, features } = parseEncoding(first.marks['orrery.encoding'])!;
+  const data = JSON.stringify({ classes: outputs, features: columns, ...features });
+  expect(load(rows.map(reversed), { data }).samples).toEqual(first.samples);
+});
+
 test('numbers to predict keep their order and scale', () => {
   const earlier = load(rows, undefined, { predict: 'numbers', label: ['age', 'girth'] });
   const later = load(rows.slice(3), earlier.marks, { predict: 'numbers', label: ['girth', 'age'] });
