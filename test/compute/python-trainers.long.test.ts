@@ -121,7 +121,7 @@ test('the project of docs/from-flower.md learns, although its shards end with a 
   project.write('small.yaml', scenario!);
   const run = await project.run('--set', `training.trainer=${python} train.py`);
   expect(run.verdict, run.stderr).toBe('pass');
-  expect(run.stderr).toContain(`round 3 of 3 · accuracy ${run.accuracy!.toFixed(3)}`);
+  expect(run.stderr).toContain(`round 3 of 3 · accuracy ${Number(run.accuracy!.toFixed(3))}`);
   expect((await project.orrery('export', 'run', '--format', 'csv', '--out', '-')).stdout).toContain(',49,');
 });
 
