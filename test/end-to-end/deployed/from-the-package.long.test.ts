@@ -1,0 +1,73 @@
+/** With the packed package in an empty folder: every example and template runs and deploys, and drawn trainings agree. */
+import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { parseNodeId } from '../../../src/kernel/ids.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { repositoryRoot } from '../../tidy/sources.ts';
+import { orrery } from '../orrery-process.ts';
+import { command, deployApart, startNode, trainBothWays } from './compare.ts';
+import type { Project } from './compare.ts';
+import { drawTrainings } from './drawn-trainings.ts';
+import { installPackage } from './packed-package.ts';
+
+let installation: string;
+let release: string;
+
+beforeAll(() => {
+  installation = mkdtempSync(join(tmpdir(), 'orrery-installed-'));
+  release = installPackage(installation);
+});
+
+afterAll(() => rmSync(installation, { recursive: true, force: true }));
+
+function emptyProject(): Project {
+  const folder = temporaryFolder();
+  symlinkSync(dirname(release), join(folder, 'node_modules'));
+  return { folder, release };
+}
+
+function projectWithExamples(): Project {
+  const project = emptyProject();
+  writeFileSync(join(project.folder, 'package.json'), '{ "type": "module" }');
+  cpSync(join(release, 'dist', 'examples'), join(project.folder, 'examples'), { recursive: true });
+  return project;
+}
+
+/** Simulates a scenario, deploys it, and starts one node of each role. */
+async function expectToRunAndDeploy(project: Project, scenario: string): Promise<void> {
+  await command(project, 'run', scenario, '--quiet');
+  const machines = await deployApart(project, scenario);
+  const firsts = [...machines].filter(([id]) => parseNodeId(id)?.index === 0);
+  expect(firsts).not.toEqual([]);
+  for (const [id, machine] of firsts) {
+    const node = startNode(project, id, machine);
+    await node.says(({ message }) => message.includes('life 0 begins'));
+    expect(await node.signal('SIGTERM'), JSON.stringify(node.lines)).toBe(0);
+  }
+}
+
+const shipped = (pattern: string): string[] => globSync(pattern, { cwd: repositoryRoot }).sort();
+const isModel = (file: string): boolean => readFileSync(join(repositoryRoot, file), 'utf8').includes('defineModel(');
+
+test.for(shipped('examples/**/*.yaml'))('%s runs and deploys', (file) => expectToRunAndDeploy(projectWithExamples(), file));
+
+test('an example runs and deploys where it is installed', () =>
+  expectToRunAndDeploy(projectWithExamples(), 'node_modules/orrery/dist/examples/ping/ping.yaml'));
+
+test.for(shipped('templates/*/scenarios/*.yaml'))('%s runs and deploys', async (file) => {
+  const project = emptyProject();
+  await command(project, 'init', '--template', basename(dirname(dirname(file))));
+  await expectToRunAndDeploy(project, `scenarios/${basename(file)}`);
+});
+
+test.for(shipped('examples/*.ts').filter(isModel))('the checker explores %s', async (file) => {
+  const { stdout, stderr } = await orrery(['check', file, '--states', '20', '--quiet'], projectWithExamples());
+  expect(Number(/\bstates=(\d+)/u.exec(stdout)?.[1]), stdout + stderr).toBeGreaterThan(1);
+});
+
+test.for(drawTrainings(6, 'from the package'))("a deployment gives the simulator's model: %j", async (training) => {
+  const { simulated, deployed } = await trainBothWays(training, emptyProject());
+  expect(deployed).toEqual(simulated);
+});
