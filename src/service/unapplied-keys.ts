@@ -5,6 +5,7 @@ import { youngerKey } from '../scenario/registry.ts';
 import type { YoungerKey } from '../scenario/registry.ts';
 import type { SourceNode } from '../scenario/source.ts';
 import { warningText } from '../scenario/warnings.ts';
+import { liveRefusals } from './honoured.ts';
 
 type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
 
@@ -81,7 +82,10 @@ function unappliedInSections({ registry }: LoadedScenario): UnappliedKeys[] {
 
 /** One line for each reason why written keys are not applied. */
 export function unappliedKeyNotes(loaded: LoadedScenario, use: LiveUse): string[] {
-  const where = { run: `the world ${loaded.scenario.world}`, soak: 'a soak', deployment: 'a deployment' }[use];
+  const { scenario, registry } = loaded;
+  // The refusal of a run is shown alone.
+  if (use === 'run' && liveRefusals(scenario, registry.adversaries, registry.roles).length > 0) return [];
+  const where = { run: `the world ${scenario.world}`, soak: 'a soak', deployment: 'a deployment' }[use];
   const groups = [...unappliedKeys, ...unappliedInSections(loaded)].filter(({ uses }) => uses?.includes(use) ?? true);
   const warnings = groups.flatMap(({ keys, because }) => {
     const written = keys.filter((key) => placesOf(key, loaded).length > 0);
