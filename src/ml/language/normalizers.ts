@@ -1,5 +1,6 @@
 /** The normalizers of a tokenizer.json, with the results of the Python package `tokenizers`. */
 import * as Schema from 'effect/Schema';
+import { maybe } from './json-files.ts';
 import {
   asByteCharacters, Flag, Pattern, plainStep, regExpOf, stepOf, stepWith, utf8Of, withoutLeadingSpace,
   withoutTrailingSpace,
@@ -75,7 +76,8 @@ const kinds: Readonly<Record<string, StepBuilder<Normalizer>>> = {
   ByteLevel: plainStep(asByteCharacters),
   BertNormalizer: stepWith(BertOptions, bert),
   Precompiled: stepWith(
-    Schema.Struct({ precompiled_charsmap: Schema.String }), (options) => precompiled(options.precompiled_charsmap),
+    Schema.Struct({ precompiled_charsmap: maybe(Schema.String) }),
+    ({ precompiled_charsmap: table }): Normalizer => (table ? precompiled(table) : (text) => text),
   ),
   Prepend: stepWith(Schema.Struct({ prepend: Schema.String }), ({ prepend }) => (text) => text && prepend + text),
   Strip: stepWith(Schema.Struct({ strip_left: Flag, strip_right: Flag }), (options) => (text) => {

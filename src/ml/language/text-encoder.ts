@@ -12,7 +12,7 @@ import { preTokenizerOf } from './pre-tokenizers.ts';
 import type { Piece } from './pre-tokenizers.ts';
 import {
   Flag, refuseUnsupported, regExpOf, stepOf, stepWith, utf8Of, withoutLeadingSpace, withoutTrailingSpace,
-  wordCharacters,
+  warnOfIgnored, wordCharacters,
 } from './tokenizer-steps.ts';
 import type { StepBuilder } from './tokenizer-steps.ts';
 
@@ -94,7 +94,8 @@ function aroundAddedTokens(added: readonly AddedToken[], encodeRest: PieceEncode
 function subwordEncoder(options: typeof ModelOptions.Type, model: SubwordModel): PieceEncoder {
   const { type, unk_token: unknownText } = options;
   if (type && !['BPE', 'Unigram', 'WordPiece', 'WordLevel'].includes(type)) refuseUnsupported(`the model "${type}"`);
-  if (options.dropout) refuseUnsupported('the option "dropout" of BPE');
+  // Dropout skips merges at random, which only training wants.
+  if (options.dropout) warnOfIgnored('the option "dropout" of BPE');
   if (options.merges && options.continuing_subword_prefix) {
     refuseUnsupported('the option "continuing_subword_prefix" of BPE');
   }

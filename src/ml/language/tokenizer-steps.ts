@@ -2,6 +2,7 @@
 import { ReplaceNormalizer as LibraryReplace } from '@huggingface/tokenizers';
 import * as Schema from 'effect/Schema';
 import { printable, truncated } from '../../kernel/plain-words.ts';
+import { warnOnce } from '../../kernel/user-calls.ts';
 import { decodeJson, maybe } from './json-files.ts';
 import { refuse } from './refused.ts';
 
@@ -25,16 +26,20 @@ export function refuseUnsupported(what: string): never {
   return refuse(`tokenizer.json has ${printable(truncated(what, 100))}, which is not supported: ${remedy}`);
 }
 
+export function warnOfIgnored(what: string): void {
+  warnOnce(`tokenizer.json has ${truncated(what, 100)}, which is ignored`);
+}
+
 /** Builds a step from its entry in the file. Throws `LanguageModelRefused`. */
 export type StepBuilder<Step> = (options: object, name: string) => Step;
 
-/** A kind of step with its options. Any other option is refused, because it might change the tokens. */
+/** A kind of step with its options. Any other is ignored, as in the Python package, with a warning if it is set. */
 export function stepWith<Options, Step>(
   schema: Schema.Decoder<Options> & { readonly fields: object }, build: (options: Options) => Step,
 ): StepBuilder<Step> {
   return (options, name) => {
-    const unknown = Object.keys(options).find((key) => !Object.hasOwn(schema.fields, key));
-    if (unknown !== undefined) refuseUnsupported(`the option "${unknown}" of ${name}`);
+    const [unknown] = Object.entries(options).find(([key, value]) => value && !Object.hasOwn(schema.fields, key)) ?? [];
+    if (unknown !== undefined) warnOfIgnored(`the option "${unknown}" of ${name}`);
     return build(decodeJson(`tokenizer.json, ${name}`, schema, options));
   };
 }

@@ -8,6 +8,7 @@ import { normalizerOf } from '../../../src/ml/language/normalizers.ts';
 import { preTokenizerOf } from '../../../src/ml/language/pre-tokenizers.ts';
 import { tokenizerOf } from '../../../src/ml/language/tokenizer.ts';
 import type { Tokenizer } from '../../../src/ml/language/tokenizer.ts';
+import { capturePrinted } from '../../support/printed.ts';
 
 interface References extends Record<'normalizers' | 'preTokenizers' | 'tokenizers', [JsonObject, string][]> {
   readonly base: { readonly model: JsonObject };
@@ -45,11 +46,20 @@ test.each(references.tokenizers)('tokenizer %# encodes and decodes as the refere
 test.each<[string, JsonObject]>([
   ['the pre-tokenizer "UnicodeScripts"', { pre_tokenizer: { type: 'Sequence', pretokenizers: [{ type: 'UnicodeScripts' }] } }],
   ['the normalizer "constructor"', { normalizer: { type: 'constructor' } }],
-  ['the option "groups" of the pre-tokenizer "Digits"', { pre_tokenizer: { type: 'Digits', groups: 3 } }],
   ['the post-processor "Mirror"', { post_processor: { type: 'Mirror' } }],
   ['the model "Morphemes"', { model: { ...base.model, type: 'Morphemes' } }],
-  ['the option "dropout" of BPE', { model: { ...base.model, dropout: 0.1 } }],
   ['the option "continuing_subword_prefix" of BPE', { model: { ...base.model, continuing_subword_prefix: '##' } }],
 ])('%s is refused', (what, change) => {
   expect(() => changed(change)).toThrow(`tokenizer.json has ${what}, which is not supported`);
+});
+
+test.each<[JsonObject, RegExp]>([
+  [{ model: { ...base.model, dropout: 0, continuing_subword_prefix: '' } }, /^$/u],
+  [{ normalizer: { type: 'Precompiled', precompiled_charsmap: null, a: null, b: '', c: 0, d: false } }, /^$/u],
+  [{ normalizer: { type: 'NFC', groups: 3 } }, /the option "groups" of the normalizer "NFC", which is ignored/u],
+  [{ model: { ...base.model, dropout: 0.1 } }, /the option "dropout" of BPE, which is ignored/u],
+])('neutral or ignored options %# change no token', (change, warning) => {
+  const printed = capturePrinted();
+  expect(changed(change).encode('a ab b')).toEqual(changed({}).encode('a ab b'));
+  expect(printed()).toMatch(warning);
 });
