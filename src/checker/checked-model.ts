@@ -2,7 +2,8 @@
  * Guards a user's model: checks its parts once, and the answer of every call.
  *
  * The first calls also compare their state before and after, which names the function that changed it. Later changes
- * are found by the explorers, which take a state's fingerprint again when they leave it.
+ * are found by the explorers, which take a state's fingerprint again when they leave it. A function that only
+ * reorders arrays is accepted: from then on every call is compared, and the order is put back.
  */
 import {
   aBoolean, aNumber, anArray, anObject, aString, aValue, callUser, checkedAnswer, isObject, thrownBy, UserMistake,
@@ -11,12 +12,15 @@ import {
 import type { Expected } from '../kernel/user-calls.ts';
 import { checkKind } from '../kernel/properties.ts';
 import { editDistance } from '../kernel/misspelt.ts';
+import { ordersIn, restoreOrders } from './array-orders.ts';
 import type { Model, ModelProperty, Reduction, Symmetry } from './model.ts';
 import { changedState, contentsOf, writeState } from './state-words.ts';
 import { compareWords, WordWriter } from './words.ts';
 
 /** Each function of a model has its state compared in this many calls. */
 const comparedCallsMax = 2_000;
+
+const actionsTitle = '`actions` of the model';
 
 const aState: Expected = { words: 'a state', accepts: aValue.accepts };
 const aSuccessor: Expected = { words: 'a new state, or null if the action cannot happen', accepts: aValue.accepts };
@@ -41,7 +45,8 @@ export function checkedModel<State, Action>(given: Model<State, Action>): Model<
   checkParts(given);
   const { within, fingerprint, restore, symmetry, reduction, describe } = given;
   const plain = { ...given, ...(fingerprint && { fingerprint: checkedFingerprint(fingerprint.bind(given)) }) };
-  const watch = watcherOf(plain);
+  const reordering = new Set<string>();
+  const watch = watcherOf(plain, reordering);
   const shared = {
     ...withCheckedCalls('the model', given, { init: firstStates, actionText: aValue }),
     ...(given.actionText === undefined && { actionText: defaultText }),
@@ -52,8 +57,8 @@ export function checkedModel<State, Action>(given: Model<State, Action>): Model<
   return {
     ...shared,
     ...(plain.fingerprint && { fingerprint: plain.fingerprint }),
-    actions: watch('`actions` of the model', given.actions.bind(given), anArray),
-    next: checkedNext(given.next.bind(given), watch),
+    actions: watch(actionsTitle, given.actions.bind(given), anArray),
+    next: checkedNext(given, watch, reordering),
     ...(restore && { restore: (words) => callUser('`restore` of the model', () => restore.call(given, words), aState) }),
     ...(describe && { describe: watch('`describe` of the model', describe.bind(given), anObject) }),
     ...(symmetry && { symmetry: checkedSymmetry(symmetry, watch) }),
@@ -87,7 +92,8 @@ type Watch<State> = <Rest extends unknown[], Answer>(
   what: string, call: (state: State, ...rest: Rest) => Answer, expected?: Expected,
 ) => (state: State, ...rest: Rest) => Answer;
 
-function watcherOf<State>(model: Model<State, unknown>): Watch<State> {
+/** Adds to `reordering` each function that has reordered an array of a state. */
+function watcherOf<State>(model: Model<State, unknown>, reordering: Set<string>): Watch<State> {
   const [before, after] = [new WordWriter(), new WordWriter()];
   const write = (state: State, words: WordWriter): boolean => {
     words.clear();
@@ -103,7 +109,7 @@ function watcherOf<State>(model: Model<State, unknown>): Watch<State> {
     const takesBooleans = expected?.accepts(true) === true;
     let callsLeft = model.immutable === true ? 0 : comparedCallsMax;
     return (state, ...rest) => {
-      if (callsLeft === 0) {
+      if (callsLeft <= 0 && reordering.size === 0) {
         try {
           const answer = call(state, ...rest);
           return takesBooleans && typeof answer === 'boolean' ? answer : checkedAnswer(what, answer, expected);
@@ -113,8 +119,16 @@ function watcherOf<State>(model: Model<State, unknown>): Watch<State> {
       }
       callsLeft -= 1;
       const hasWords = write(state, before);
+      const isUnchanged = (): boolean => write(state, after) && compareWords(before, after) === 0;
+      const orders = ordersIn(state);
       const answer = callUser(what, () => call(state, ...rest), expected);
-      if (!hasWords || (write(state, after) && compareWords(before, after) === 0)) return answer;
+      if (!hasWords || isUnchanged()) return answer;
+      const ownAnswer = restoreOrders(orders, answer);
+      if (isUnchanged()) {
+        if (reordering.size === 0) warnOnce(`${what} reordered an array in place, which slows the check: use toSorted`);
+        reordering.add(what);
+        return ownAnswer;
+      }
       const isUnsteady = write(state, before) && compareWords(before, after) !== 0;
       throw changedState(isUnsteady ? '`fingerprint` of the model' : what);
     };
@@ -122,12 +136,19 @@ function watcherOf<State>(model: Model<State, unknown>): Watch<State> {
 }
 
 /** `next` is called most often, so its later calls take a path of their own that the engine can inline. */
-function checkedNext<State, Action>(next: Model<State, Action>['next'], watch: Watch<State>): typeof next {
+function checkedNext<State, Action>(
+  model: Model<State, Action>, watch: Watch<State>, reordering: ReadonlySet<string>,
+): typeof model.next {
   const what = '`next` of the model';
-  const watched = watch(what, next, aSuccessor);
+  const next = model.next.bind(model);
+  const watched = watch(what, (state, action: Action) => {
+    // An action may be a position in the order that `actions` made.
+    if (reordering.has(actionsTitle)) model.actions(state);
+    return next(state, action);
+  }, aSuccessor);
   let callsLeft = comparedCallsMax;
   return (state, action) => {
-    if (callsLeft > 0) {
+    if (callsLeft > 0 || reordering.size > 0) {
       callsLeft -= 1;
       const before = contentsIfAny(action);
       const after = watched(state, action);

@@ -1,7 +1,9 @@
 /** Mistakes in users' data and declarations, and mistakes in functions that show only late. */
 import { configureGlobal } from 'fast-check';
-import { Count, protocol, role, Schema } from 'orrery';
+import { act, Count, defineRole, protocol, role, roleSetup, Schema } from 'orrery';
 import { expect, test } from 'vitest';
+import { actorModel } from '../../src/checker/actors/actor-model.ts';
+import { nodesOf } from '../../src/checker/actors/system.ts';
 import { fc } from '../../src/testing/fast-check.ts';
 import { capturePrinted } from '../support/printed.ts';
 import { checked, simulated, training, wire } from './user-sites.ts';
@@ -25,6 +27,44 @@ test.each([
   [{ actionText: undefined }, /^fail 2401 /u],
 ])('a model with %o', async (parts, message) => {
   for (const order of ['bfs', 'dfs']) expect(await checked(() => counting(parts), order).catch(String)).toMatch(message);
+});
+
+const always = (holds: (state: Untyped) => boolean): object[] => [{ name: 'wish', kind: 'always', holds }];
+
+test.each<[string, Untyped, RegExp]>([
+  ['holds', { properties: always(({ list }) => list.sort()[0] === 1) }, /^pass 2501$/u],
+  ['holds, which must hide no violation', {
+    properties: always(({ n, list }) => [n < 2_400 || list[0] === 1, list.sort()][0]),
+  }, /^fail 2401 /u],
+  ['next', {
+    next: ({ n, list }: Untyped) => ({ n: n + 1, list: list.sort((a: number, b: number) => (n % 2 ? b - a : a - b)) }),
+    properties: always(({ n, list }) => list[n % 2] === 2),
+  }, /^pass 2501$/u],
+  ['actions', {
+    actions: ({ n, list }: Untyped) => (n === 0 ? [list.sort().indexOf(1)] : []),
+    next: ({ list }: Untyped, at: number) => ({ n: list[at], list }),
+    properties: always(({ n }) => n < 2),
+  }, /^pass 2$/u],
+])('a model may reorder an array in %s', async (_, parts, result) => {
+  capturePrinted();
+  const listed = { init: () => [{ n: 0, list: [2, 1] }], next: (state: Untyped) => ({ ...state, n: state.n + 1 }) };
+  for (const order of ['bfs', 'dfs']) expect(await checked(() => counting({ ...listed, ...parts }), order)).toMatch(result);
+});
+
+test('a checked chart and a predicate may sort in place', async () => {
+  const takeLeast = act(({ context }: Untyped) => ({ context: { least: context.list.sort()[0] } }));
+  const chart: Untyped = {
+    context: ({ input }: Untyped) => ({ peers: input.config.known.box.sort(), list: [2, 1], least: 1 }),
+    initial: 'waiting',
+    states: { waiting: { after: { 1: { target: 'sorted', actions: takeLeast } } }, sorted: {} },
+  };
+  const machine = roleSetup().createMachine(chart);
+  const box = defineRole({ name: 'box', about: '', protocols: [wire], knows: ['box'], tasks: [], machine });
+  const isLeast = ({ context }: Untyped): boolean => context.list.sort()[0] === context.least;
+  expect(await checked(() => actorModel({
+    nodes: nodesOf([{ role: box, count: 2 }]), network: 'unordered', budgets: { firings: 2 },
+    predicates: [{ name: 'least', kind: 'always', holds: (view) => isLeast(view.chart('box-00')) }],
+  }))).toBe('pass 4');
 });
 
 test('a `next` that changes an action that all states share is named', async () => {

@@ -9,8 +9,10 @@
 import type { Model, ModelProperty } from '../model.ts';
 import { SymbolicPrimitives } from '../../crypto/symbolic/primitives.ts';
 import { usesVault } from '../../crypto/vault.ts';
+import { copyOf } from '../../kernel/plain-values.ts';
 import { checkKind } from '../../kernel/properties.ts';
 import type { Property } from '../../kernel/properties.ts';
+import { isChangeOfFrozen } from '../../kernel/user-calls.ts';
 import { describeState, textOfMove } from './action-text.ts';
 import { FrameTable, Inboxes } from './network.ts';
 import { NodeMoves, inboxAfter } from './moves.ts';
@@ -22,7 +24,7 @@ import { scenarioOfPath } from './scenario.ts';
 import { StateLayout } from './state-layout.ts';
 import type { CheckedState } from './state-layout.ts';
 import { symmetryOf } from './renamed-states.ts';
-import type { CheckedSystem } from './system.ts';
+import type { CheckedSystem, SystemView } from './system.ts';
 import { SystemViews } from './system-view.ts';
 
 /** A change of the partition; `side` has bit n set for each node n of one side, and is 0 where the network is whole. */
@@ -186,7 +188,7 @@ export function actorModel(declared: CheckedSystem): ActorModel {
     actionText: (action) => textOfMove(system, action),
     describe: (state) => describeState(system, state),
     scenarioOf: (path, property, modelImport) => scenarioOfPath(system, path, property, modelImport),
-    ...(within === undefined ? {} : { within: (state: CheckedState) => within(views.of(state)) }),
+    ...(within === undefined ? {} : { within: ofStates(views, within) }),
     ...(symmetry === undefined ? {} : { symmetry }),
   };
 }
@@ -201,6 +203,26 @@ function refuseUnfit({ nodes, network, budgets = {}, interchangeable = [] }: Che
     if (network === 'unordered' || (budgets[name] ?? 0) === 0) continue;
     throw new CheckRefused(`the budget of ${name} is for an unordered network, and this one is ${network}`);
   }
+}
+
+const copying = (view: SystemView): SystemView => ({
+  chart: (node) => copyOf(view.chart(node)),
+  records: (node) => copyOf(view.records(node)),
+  frames: () => copyOf(view.frames()),
+});
+
+/** The data of a view are frozen. A function that tries to change them, as `sort` does, gets copies from then on. */
+function ofStates<Answer>(views: SystemViews, ask: (view: SystemView) => Answer): (state: CheckedState) => Answer {
+  let needsCopies = false;
+  return (state) => {
+    try {
+      if (!needsCopies) return ask(views.of(state));
+    } catch (error) {
+      if (!isChangeOfFrozen(error)) throw error;
+      needsCopies = true;
+    }
+    return ask(copying(views.of(state)));
+  };
 }
 
 export function propertiesOf(system: ActorSystem, views: SystemViews = new SystemViews(system)): ModelProperty<CheckedState>[] {
@@ -218,8 +240,8 @@ export function propertiesOf(system: ActorSystem, views: SystemViews = new Syste
   const predicates = (system.system.predicates ?? []).map((predicate): ModelProperty<CheckedState> => ({
     name: predicate.name,
     kind: predicate.kind,
-    holds: (state) => predicate.holds(views.of(state)),
-    because: (state) => predicate.because?.(views.of(state)) ?? 'it does not hold in this state',
+    holds: ofStates(views, (view) => predicate.holds(view)),
+    because: ofStates(views, (view) => predicate.because?.(view) ?? 'it does not hold in this state'),
   }));
   return [...folds, ...predicates, {
     name: 'no step ends in an error',

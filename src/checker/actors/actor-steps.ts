@@ -12,7 +12,8 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import { prepareMachine, startStep, stepStamped } from '../../host/step.ts';
 import type { Snapshot, StepCommand } from '../../host/stepper/stepper.ts';
-import { withOwnBytes, withOwnData } from '../../kernel/plain-values.ts';
+import { copyOf, withOwnBytes, withOwnData } from '../../kernel/plain-values.ts';
+import { isChangeOfFrozen } from '../../kernel/user-calls.ts';
 import { everyOutcome } from './choices.ts';
 import type { Choice, UniformValues } from './choices.ts';
 import { CheckRefused, refusalBehind } from './refused.ts';
@@ -35,6 +36,8 @@ export class ActorSteps {
   readonly #role: RoleDefinition;
   readonly #config: ValueMap;
   readonly #uniforms: UniformValues;
+  /** Whether the role has tried to change frozen data, so that each step needs a copy. */
+  #needsCopies = false;
 
   constructor({ id, role, config }: { id: NodeId; role: RoleDefinition; config: ValueMap }, uniforms: UniformValues) {
     this.#node = id;
@@ -47,7 +50,8 @@ export class ActorSteps {
   /** Opens an incarnation: the actor starts, and learns what its disk kept, in one go. */
   begin(incarnation: number, records: ValueMap): readonly StepOutcome[] {
     return this.#everyOutcome((newDice) => {
-      const input = this.#stamped({ self: this.#node, incarnation, config: this.#config }, newDice()) as StartInput;
+      const config = this.#needsCopies ? copyOf(this.#config) : this.#config;
+      const input = this.#stamped({ self: this.#node, incarnation, config }, newDice()) as StartInput;
       const started = startStep(this.#role, input);
       const restored = this.#step(started.snapshot, { type: 'restored', records, damaged: [] }, newDice());
       return { snapshot: restored.snapshot, commands: [...started.commands, ...restored.commands] };
@@ -61,14 +65,20 @@ export class ActorSteps {
 
   #step(snapshot: Snapshot, event: InputEvent, dice: Dice) {
     // Other states share the context and the event, and bytes cannot be frozen.
-    const context = withOwnBytes(snapshot.context);
+    const context = this.#needsCopies ? copyOf(snapshot.context) : withOwnBytes(snapshot.context);
     const before = context === snapshot.context ? snapshot : { ...snapshot, context };
     return stepStamped(this.#role, this.#node, before, this.#stamped(withOwnData(event), dice));
   }
 
   #everyOutcome(take: (newDice: () => Dice) => Taken): readonly StepOutcome[] {
-    return everyOutcome(this.#uniforms, (newDice) => orFailure(() => take(newDice)))
-      .map(({ result, ...draws }) => ({ ...result, ...draws }));
+    let metFrozen = false;
+    const onFailure = ({ cause }: Error): void => {
+      metFrozen ||= isChangeOfFrozen(cause);
+    };
+    const outcomes = everyOutcome(this.#uniforms, (newDice) => orFailure(() => take(newDice), onFailure));
+    if (!metFrozen || this.#needsCopies) return outcomes.map(({ result, ...draws }) => ({ ...result, ...draws }));
+    this.#needsCopies = true;
+    return this.#everyOutcome(take);
   }
 
   #stamped<Event extends object>(event: Event, dice: Dice): Event & Stamp {
@@ -89,13 +99,14 @@ function unreadable(role: string, clock: 'at' | 'mono'): PropertyDescriptor {
 }
 
 /** An error in the role is an outcome, like a crash in a run; a refusal concerns the system and is rethrown. */
-function orFailure(take: () => Taken): Taken {
+function orFailure(take: () => Taken, onFailure: (error: Error) => void): Taken {
   try {
     return take();
   } catch (error) {
     const refusal = refusalBehind(error);
     if (refusal !== undefined) throw refusal;
     if (!(error instanceof InvariantViolation)) throw error;
+    onFailure(error);
     return { snapshot: undefined, commands: [], failure: error.message };
   }
 }
