@@ -153,10 +153,11 @@ export function describeDifference(difference: TraceDifference): readonly string
     const { path, left, right } = difference;
     return [`the headers differ at ${path}`, `left:  ${valueText(left)}`, `right: ${valueText(right)}`];
   }
-  const { sequence, path, left, right } = difference;
+  const { sequence, event, path, left, right } = difference;
   const where = path === '' ? '' : ` at ${path}`;
   const isObserved = [left, right].some((side) => 'record' in side && side.record.kind === 'observation');
-  const head = `the ${isObserved ? 'observations' : 'traces'} differ from record ${sequence} on${where}`;
+  const step = event === sequence ? '' : `, after the input of event ${event}`;
+  const head = `the ${isObserved ? 'observations' : 'traces'} differ from record ${sequence} on${where}${step}`;
   return [head, `left:  ${sideText(left)}`, `right: ${sideText(right)}`];
 }
 

@@ -61,7 +61,7 @@ describe('the first difference of two traces', () => {
     const shorter = writeTrace(inputs.slice(0, 4_200)).files.trace;
     const difference = compare(shorter, trace)!;
     expect(difference).toMatchObject({ sequence: 4_200, left: { missing: 'the trace ends after 4200 records' }, path: '' });
-    expect(describeDifference(difference)[0]).toBe('the traces differ from record 4200 on');
+    expect(describeDifference(difference)[0]).toBe('the traces differ from record 4200 on, after the input of event 4199');
     expect(compare(writeTrace(inputs.slice(0, recordsPerSegment)).files.trace, trace)).toMatchObject({ sequence: recordsPerSegment });
   });
 

@@ -116,7 +116,8 @@ export class NodeStates {
     const { sequence } = this.#events.at(place);
     const step = this.#take(node, state, this.#inputAt(place));
     if (!this.#isSimulated || asksAsTraced(step.commands, this.#records.afterInput(sequence), node)) return step;
-    const words = `the code of ${node} has changed since this run: at event ${sequence} it would now issue different commands`;
+    const words = `the code of ${node} has changed since this run, or its data are now read differently: `
+      + `at event ${sequence} it would now issue different commands`;
     throw new FolderRefused(`${words}, so its states are not known; run it again`, node);
   }
 
