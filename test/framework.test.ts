@@ -23,6 +23,9 @@ const ofSystems = new RegExp(`^src/(?:${[
 ].join('|')})(?:$|/)`, 'u');
 
 const emptyList = (name: string): string => `export const ${name}: readonly import('../actors/system.ts').SystemDefinition[] = [];\n`;
+const noProvenance = `import type { OpenProvenance } from '../protocols/provenance.ts';
+export const provenanceOf = async (_role: string): Promise<OpenProvenance | undefined> => undefined;
+`;
 
 describe('without any system', () => {
   const folder = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-framework-'));
@@ -41,7 +44,7 @@ describe('without any system', () => {
     }
     symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
     writeFileSync(join(folder, 'src/actors/systems.ts'), emptyList('systems'));
-    writeFileSync(join(folder, 'src/scenario/systems-on-demand.ts'), emptyList('systemsOnDemand'));
+    writeFileSync(join(folder, 'src/scenario/systems-on-demand.ts'), emptyList('systemsOnDemand') + noProvenance);
     const verbs = 'export const systemVerbs: Record<string, (...parts: unknown[]) => void> = {};\n';
     writeFileSync(join(folder, 'src/cli/system-verbs.ts'), verbs);
     writeFileSync(join(folder, 'register.yaml'), `name: register

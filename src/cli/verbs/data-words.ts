@@ -4,8 +4,8 @@ import { dirname, relative, resolve, sep } from 'node:path';
 import { datasets } from '../../ml/data/datasets.ts';
 import { fileEndings, isArrayFile, ownFormats, ownName } from '../../ml/data/own-options.ts';
 import type { OwnFormat } from '../../ml/data/own-options.ts';
-import { imageSideMax } from '../../protocols/data-options.ts';
-import type { ReadingWords } from '../../protocols/data-options.ts';
+import { imageSideMax } from '../../protocols/data-words.ts';
+import type { ReadingWords } from '../../protocols/data-words.ts';
 import { CommandRefused } from '../command-refused.ts';
 import type { DataShowFlags } from '../surroundings.ts';
 

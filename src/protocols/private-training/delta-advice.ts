@@ -2,7 +2,7 @@
 import { counted } from '../../kernel/plain-words.ts';
 import { ownName } from '../../ml/data/own-options.ts';
 import { quadraticSamplesPerWorker } from '../../ml/models/quadratic.ts';
-import { loadParts } from '../data-options.ts';
+import { loadParts } from '../training/data.ts';
 import { SectionRefused } from '../define.ts';
 import type { PrepareInput } from '../define.ts';
 import type { ConsentOptions, PrivacyOptions } from './options.ts';

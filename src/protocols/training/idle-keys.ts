@@ -1,7 +1,7 @@
 /** Keys that have no effect beside certain other values, for all sections that have the keys of `training`. */
 import { isModulePath } from '../../kernel/modules.ts';
 import { ownName } from '../../ml/data/own-options.ts';
-import { dataWords, wordsOfFormats } from '../data-options.ts';
+import { dataWords, wordsOfFormats } from '../data-words.ts';
 import { idleIf, notWith, onlyBeside, onlyWith, valueAt } from '../idle-keys.ts';
 import type { IdleKeys, Settings } from '../idle-keys.ts';
 

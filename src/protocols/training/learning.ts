@@ -17,13 +17,15 @@ import { SafetensorsRefused } from '../../ml/models/safetensors-reader.ts';
 import { SectionRefused } from '../define.ts';
 import type { PrepareInput } from '../define.ts';
 import { withDefault } from '../quantities.ts';
-import { dataFiles, dataWords, filePath, prepareData } from '../data-options.ts';
-import type { DataOptions } from '../data-options.ts';
+import { dataWords, filePath } from '../data-words.ts';
+import { dataFiles, prepareData } from './data.ts';
+import type { DataOptions } from './data.ts';
 import { modelFor, ModelWord } from './model.ts';
 import { withMisfit } from './provenance.ts';
 import { modelOfTrainer } from './trainer.ts';
 
-export { notesOnData, partitionAdvice, tableAdvice } from '../data-options.ts';
+export { partitionAdvice, tableAdvice } from '../data-words.ts';
+export { notesOnData } from './data.ts';
 
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const about = (text: string) => ({ description: text });

@@ -12,7 +12,7 @@ import { initializedModel, initializeRequest } from '../../ml/training/trainer-c
 import { SectionRefused } from '../define.ts';
 import type { PrepareInput, ProgramDefinition } from '../define.ts';
 import { DurationUs } from '../quantities.ts';
-import { loadParts } from '../data-options.ts';
+import { loadParts } from './data.ts';
 import { readCheckpoint } from './checkpoint-file.ts';
 import { resumeFiles } from './resume.ts';
 

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
-import { dataFiles, prepareData, requireFittingWords, tableAdvice } from '../../../src/protocols/data-options.ts';
-import type { ReadingWords } from '../../../src/protocols/data-options.ts';
+import { requireFittingWords, tableAdvice } from '../../../src/protocols/data-words.ts';
+import { dataFiles, prepareData } from '../../../src/protocols/training/data.ts';
+import type { ReadingWords } from '../../../src/protocols/data-words.ts';
 import type { PrepareInput } from '../../../src/protocols/define.ts';
 
 it.each<[ReadingWords, string[]]>([

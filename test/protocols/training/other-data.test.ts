@@ -4,7 +4,7 @@ import { fitTo, parseEncoding } from '../../../src/ml/data/encoding.ts';
 import type { Encoding } from '../../../src/ml/data/encoding.ts';
 import { recoded } from '../../../src/ml/data/recoding.ts';
 import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
-import { loadParts, notesOnData } from '../../../src/protocols/data-options.ts';
+import { loadParts, notesOnData } from '../../../src/protocols/training/data.ts';
 
 const words = {
   dataset: 'csv:a.csv', testData: 'a.csv', label: 'tree', partition: 'iid', alpha: 1, gamma: 1, seed: 1,

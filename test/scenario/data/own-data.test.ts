@@ -5,7 +5,7 @@ import { DatasetRefused, selectSamples } from '../../../src/ml/data/dataset.ts';
 import { findDataset } from '../../../src/ml/data/datasets.ts';
 import { samplesOfShares } from '../../../src/ml/data/partitions.ts';
 import { gunzipData } from '../../../src/platform/gunzip.ts';
-import type { ReadingWords } from '../../../src/protocols/data-options.ts';
+import type { ReadingWords } from '../../../src/protocols/data-words.ts';
 import { fixture, folderWith, range, read, valuesOf } from './own-data.ts';
 import type { Read } from './own-data.ts';
 
