@@ -140,3 +140,19 @@ test.for(['double', 'bfloat16'])('a whole module in %s learns', async (type, con
   const project = projectOf(context, 'torch', script, { localEpochs: 10 });
   expect((await project.run()).accuracy).toBeGreaterThan(0.85);
 });
+
+test('a kind holds for all names of a tied tensor, and code may move a parameter without a gradient', async (context) => {
+  const script = `import torch, orrery_trainer
+class Net(torch.nn.Linear):
+    def __init__(self, job):
+        super().__init__(2, 3)
+        self.first = self.second = torch.nn.Parameter(torch.ones(3))
+        self.teacher = torch.nn.Parameter(torch.zeros(1), requires_grad=False)
+    def forward(self, x):
+        self.teacher.fill_(0.5)
+        return super().forward(x) * self.second
+orrery_trainer.serve_torch(Net, kinds={"second": "frozen"})`;
+  const project = projectOf(context, 'torch', script, {});
+  await project.run();
+  expect(tensorsOf(project)).toMatchObject({ first: [1, 1, 1], second: [1, 1, 1], teacher: [0.5] });
+});

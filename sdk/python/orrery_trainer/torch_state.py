@@ -74,16 +74,17 @@ class TorchState:
         if unknown := sorted(set(kinds) - set(state)):
             raise ValueError(f"kinds names {unknown}, and the model has {sorted(state)}")
         modules = dict(model.named_modules(remove_duplicate=False))
+        declared = {id(state[name]): kind for name, kind in kinds.items()}  # Tied tensors have several names.
         self.marks, sources = {}, {}
         for name, tensor in state.items():
-            if kinds.get(name) == "local" or not _can_travel(name, tensor):
+            if declared.get(id(tensor)) == "local" or not _can_travel(name, tensor):
                 continue
             path, _, attribute = name.rpartition(".")
             module = modules.get(path)
             marks = self.marks[name] = {"normalisation": "Norm" in type(module).__name__, "trainable": tensor.requires_grad}
             if (source := sources.setdefault(id(tensor), name)) != name:
                 marks["sameAs"] = source
-            elif kind := kinds.get(name) or _kind(module, attribute, tensor):
+            elif kind := declared.get(id(tensor)) or _kind(module, attribute, tensor):
                 marks.update(kind=kind, trainable=kind == "trained")
                 if kind != "trained" and tensor.requires_grad:
                     tensor.requires_grad_(False)
