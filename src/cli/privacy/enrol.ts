@@ -20,6 +20,8 @@ import { readPersonalRows } from '../../protocols/personal-data/rows.ts';
 import { accountsOf, enrolPerson, openRows, personalHandles, personsMax, sealRows } from '../../protocols/personal-data/store.ts';
 import type { Account, SealedRows } from '../../protocols/personal-data/store.ts';
 import { largeDelta } from '../../protocols/private-training/delta-advice.ts';
+import { rowsMaxOf } from '../../protocols/private-training/enrolled-weights.ts';
+import type { EnrolledWeights } from '../../protocols/private-training/enrolled-weights.ts';
 import type { TrainingOptions } from '../../protocols/training/options.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -166,6 +168,14 @@ function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrol
   ];
 }
 
+/** Tells of a limited weight while the scenario can still be changed. */
+function weightWarnings(weights: EnrolledWeights | undefined, node: NodeId, rows: number): string[] {
+  const rowsMax = weights === undefined ? Infinity : rowsMaxOf(weights, node);
+  if (rows <= rowsMax) return [];
+  const remedy = "give each worker's rows in training.consent.rowsAt, in the scenario of every node";
+  return [`warning: ${node} will weigh as if it had only ${counted(rowsMax, 'row')}: ${remedy}.`];
+}
+
 /** The persons are enrolled by now, so a failure here is no failure of the command. */
 function compactOrWarn(worker: StoppedWorker, warn: (line: string) => void): void {
   try {
@@ -182,7 +192,7 @@ export async function enrol(name: string, folder: string, flags: EnrolFlags, sur
   const node = workerOf(folder, flags.id);
   const training = await loadTraining(name, flags.set, 'deployed', surroundings);
   const { file, scenario } = training;
-  const { consent: terms, privacy, modelProvenance } = training.options as unknown as TrainingOptions;
+  const { consent: terms, privacy, modelProvenance, enrolledWeights } = training.options as unknown as TrainingOptions;
   if (terms === undefined) refuse(`the workers of ${file} train on dealt rows: set training.consent.rows to enrolled`);
   if (!scenario.nodes['worker']?.some((index) => makeNodeId('worker', index) === node)) refuse(`${file} has no ${node}: correct --id`);
   if (privacy === undefined && flags.epsilon !== undefined) refuse(`${file} has no training.privacy: leave --epsilon out`);
@@ -202,6 +212,7 @@ export async function enrol(name: string, folder: string, flags: EnrolFlags, sur
     const accounts = worker.change((vault) => accountsOf(vault, node, use.at));
     const rows = [...enrolment.rows.values()].reduce((sum, one) => sum + (one.length && decodeDataset(one, 'rows').labels.length), 0);
     terminal.result(`Enrolled ${counted(consents.size, 'person')} with ${counted(rows, 'new row')} at ${node}.`);
+    notes.push(...weightWarnings(enrolledWeights, node, rows));
     for (const remark of [...notes, ...remarksOn(accounts, enrolment)]) terminal.words(remark);
     if (flags.rows !== undefined) terminal.words(`${flags.rows} still has the rows in the clear, and no deletion reaches it.`);
   } catch (error) {

@@ -96,3 +96,11 @@ test.each([
   expect(await plan(delta)).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(`is too large ${words}`) });
   expect((await plan(delta / 2)).stderr).not.toContain('too large');
 });
+
+test.for([[2, true], [3, false]] as const)('enrolling 3 rows where %i count warns: %s', async ([rows, warns]) => {
+  const project = new PrivateProject();
+  project.write('clinic.yaml', clinic({ consent: { rows: 'enrolled', rowsAt: { 'worker-00': rows, 'worker-01': 9 } } }));
+  await project.consent('ada 007');
+  const { exitCode, stderr } = await project.orrery(enrol);
+  expect([exitCode, stderr.includes(`worker-00 will weigh as if it had only ${rows} rows`)]).toEqual([0, warns]);
+});
