@@ -67,10 +67,11 @@ describe('a download', () => {
   });
 
   it('waits as long as the server asks, unless that is too long', async () => {
-    const interruption = new AbortController();
-    const patient = { signal: interruption.signal, onRetry: () => void setTimeout(() => interruption.abort(), 50) };
-    const waiting = await fetchFrom([status(503, { 'retry-after': '600' })], patient);
-    expect([waiting.error, waiting.server.asked]).toEqual([expect.any(DownloadInterrupted), ['whole']]);
+    let refusedAtMs = Number.NaN;
+    const onRetry = (): void => void (refusedAtMs = performance.now());
+    const { arrived } = await fetchFrom([status(503, { 'retry-after': '1' }), file(bytes, etag)], { onRetry });
+    expect(arrived).toEqual(bytes);
+    expect(performance.now() - refusedAtMs).toBeGreaterThan(900);
     const { error } = await fetchFrom([status(429, { 'retry-after': '601' })]);
     expect(words(error)).toContain('with a request to wait 601 s; try again after that');
   });
