@@ -262,3 +262,22 @@ test('a coordinator takes one sound gradient a round from each current worker, w
   network.kill('ann');
   expect(submit()).toThrow('the coordinator ann: it cannot be reached');
 });
+
+test('a finished training takes one gradient of a worker, also across a restart, until its owner allows more', () => {
+  const network = started(['bob'], 2);
+  const submit = () => network.ask('bob', 'gradient.submit', { gradient: [1, 1, 1, 1, 1, 1] });
+  network.run(5);
+  expect(submit()).toEqual({ round: 3 });
+  const kept = weightsOf(network);
+  expect(submit).toThrow('has taken a gradient of this node');
+  network.kill('ann');
+  network.start('ann');
+  network.ask('ann', 'peers.ping', { peer: 'bob' });
+  expect(submit).toThrow('has taken a gradient of this node');
+  expect(weightsOf(network)).toEqual(kept);
+  network.ask('ann', 'training.start', { rounds: 1 });
+  network.run(5);
+  expect(submit()).toEqual({ round: 5 });
+  network.ask('ann', 'work.authorize', { peer: 'bob' });
+  expect(submit()).toEqual({ round: 6 });
+});

@@ -146,8 +146,17 @@ const merged = continuation('merged', (node, { attempt, workers, updates, submit
   const report = { ...point, training: before.id, phase, workers, missing, weights: weights.blob };
   change(node, { submitted: node.state.submitted.slice(submitters.length) });
   const training = { ...before, weights, round, rounds: Math.max(round, before.rounds), phase };
-  adopt(node, training, point, roundSaved({ attempt, submitters, report }));
+  const amended = withAmenders(training, before.phase, submitters);
+  adopt(node, amended, point, roundSaved({ attempt, submitters, report }));
 });
+
+/** Updates `amendedBy` after a round that closed in this phase. */
+function withAmenders(closed: Training, phase: Training['phase'], submitters: readonly Submitter[]): Training {
+  const { amendedBy = [], ...training } = closed;
+  if (phase === 'running') return training;
+  const keys = submitters.flatMap((submitter) => (typeof submitter === 'string' ? [] : [submitter.key]));
+  return { ...training, amendedBy: [...new Set([...amendedBy, ...keys])] };
+}
 
 /** Makes a model the current one, and saves it with its point of the curve. */
 export function adopt(node: WorkNode, training: Training, point: CurvePoint, next: Continuation): void {

@@ -43,6 +43,8 @@ export type Training = HeldModel & {
   readonly phase: 'running' | 'stopped' | 'finished';
   readonly rounds: number;
   readonly timeoutSeconds: number;
+  /** The keys of the workers whose gradients were applied since the training last ran. */
+  readonly amendedBy?: readonly string[];
 };
 
 export type CurvePoint = { readonly round: number; readonly accuracy: number; readonly loss: number; readonly updates: number };

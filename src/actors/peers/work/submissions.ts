@@ -25,8 +25,10 @@ function obstacleOf({ state }: WorkNode, submission: Submission): string | undef
   if (submitted.length >= trainingLimits.submittedMax) return `${submitted.length} gradients already wait; try again`;
   if (typeof submission.submitter === 'string') return undefined;
   const { key } = submission.submitter;
-  if (training.phase === 'stopped' && !state.authorized.includes(key)) {
-    return 'its training is stopped; its owner can continue it, or authorise this node with work.authorize';
+  if (training.phase !== 'running' && !state.authorized.includes(key)) {
+    const remedy = 'its owner can continue it, or authorise this node with work.authorize';
+    if (training.phase === 'stopped') return `its training is stopped; ${remedy}`;
+    if (training.amendedBy?.includes(key)) return `its finished training has taken a gradient of this node; ${remedy}`;
   }
   const isWaiting = submitted.some(({ submitter }) => typeof submitter !== 'string' && submitter.key === key);
   return isWaiting ? 'a gradient of this node already waits for the next round; try again' : undefined;
