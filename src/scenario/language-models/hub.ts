@@ -131,7 +131,8 @@ async function describe(hub: Hub, url: string, retries: boolean): Promise<Header
     const next = status >= 300 && status < 400 ? URL.parse(headers.get('location') ?? '', at.href) : null;
     if (next === null) {
       const code = headers.get('x-error-code');
-      return deniesAccess(status, code) && logIn(hub) ? describe(hub, url, retries) : refuseStatus(hub, status, code);
+      const asksForLogin = isOfHub(hub, at) && deniesAccess(status, code);
+      return asksForLogin && logIn(hub) ? describe(hub, url, retries) : refuseStatus(hub, status, code);
     }
     const isLast = next.origin !== at.origin || (headers.has('x-linked-etag') && headers.has('x-repo-commit'));
     if (isLast && digestIn(headers) !== undefined) return headers;
@@ -143,6 +144,8 @@ async function describe(hub: Hub, url: string, retries: boolean): Promise<Header
   return refuse(`${url} redirects more than ${redirectsMax} times`);
 }
 
+const isOfHub = (hub: Hub, url: URL): boolean => url.origin === new URL(hub.url).origin;
+
 /** The stored token waits until it is needed, so that a mirror of public models never sees it. */
 function logIn(hub: Hub): boolean {
   if (hub.authorization !== undefined) return false;
@@ -153,7 +156,7 @@ function logIn(hub: Hub): boolean {
 async function head(hub: Hub, url: URL, retries: boolean): Promise<Response> {
   const { authorization, signal, patience } = hub;
   const headers: Record<string, string> = { 'accept-encoding': 'identity' };
-  if (authorization !== undefined && url.origin === new URL(hub.url).origin) headers['authorization'] = authorization;
+  if (authorization !== undefined && isOfHub(hub, url)) headers['authorization'] = authorization;
   const timeoutMs = timeoutMsIn(hub.environment, 'HF_HUB_ETAG_TIMEOUT') ?? patience.silenceMsMax;
   let unanswered = 0;
   const failed = (error: unknown): never => {

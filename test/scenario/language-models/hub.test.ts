@@ -211,6 +211,20 @@ it('shows the stored login only to a hub that asks for one', async () => {
     (request.headers.authorization === 'Bearer hf_stored' ? answer : status(401))(request, response);
   await expect(firstBlock(options({ HF_HOME, HF_HUB_DISABLE_IMPLICIT_TOKEN: '1' }))).rejects.toThrow('status 401');
   expect(await firstBlock(options({ HF_HOME }))).toBe(expected);
+  expect([...seen.storeTokens]).toEqual([undefined]);
+});
+
+it('shows the stored login to nobody when the host behind a redirect asks for one', async () => {
+  const { url, seen, behaviour, options } = await mockHub(file(weights, storedTag));
+  behaviour.answer = status(401);
+  const HF_HOME = temporaryFolder();
+  writeFileSync(join(HF_HOME, 'token'), 'hf_stored');
+  const mirror = await serve((request, response) => {
+    seen.tokens.add(request.headers.authorization);
+    status(308, { location: url + request.url })(request, response);
+  });
+  await expect(firstBlock(options({ HF_HOME, HF_ENDPOINT: mirror.url }))).rejects.toThrow('status 401');
+  expect([...seen.tokens]).toEqual([undefined]);
 });
 
 /** Writes the model as `hf download` does. */
