@@ -72,6 +72,7 @@ const checkoutFiles = [
 const secrets = [
   '.git', 'node_modules', '.env', '.env.*', '.npmrc', '*.pem', '*.pem.*', '*.key', '*.token', '*.token.*', '*.wallet',
   '*.wallet.*', 'vault', 'vault.new', 'records.sqlite*', '*.journal', 'prepared.cbor*', 'control.json', '*-[0-9]*.cbor',
+  'vault.with-*',
 ];
 
 /** Docker matches sources and ignored paths as patterns. */

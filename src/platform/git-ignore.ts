@@ -4,7 +4,7 @@
  * Call these functions before the secret is written. They hide no other file, and only append to a user's .gitignore.
  */
 import { appendFileSync, existsSync, readdirSync, readFileSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, posix, resolve } from 'node:path';
 
 export const gitIgnoreName = '.gitignore';
 
@@ -28,7 +28,7 @@ export function keepFileOutOfGit(file: string): void {
 
 /** Ignores files or folders by their paths, with slashes, from an existing folder. */
 export function keepPathsOutOfGit(folder: string, paths: readonly string[]): void {
-  addRules(folder, paths.map(ruleFor));
+  addRules(folder, paths.map((path) => ruleFor(posix.normalize(path))));
 }
 
 const ruleFor = (path: string): string => `/${path}`.replaceAll(/[\\*?[ ]/gu, '\\$&').replaceAll(/[\r\n]/gu, '?');

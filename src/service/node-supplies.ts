@@ -56,7 +56,7 @@ export async function readSupplies(
   if (summary === undefined) return { ...data, registry, program: programOf(data.files) };
   const callsProgram = summarized.some((need) => need.summary?.callsProgram);
   const stale = changedSince(summary, data.files).map((name) =>
-    `${name} has changed since orrery deploy. Repeat it, because nodes without this file rely on ${summaryFile}.`);
+    `warning: ${name} has changed since orrery deploy. Repeat it: nodes without this file rely on ${summaryFile}.`);
   return {
     kind: 'read',
     registry,

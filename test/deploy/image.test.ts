@@ -20,7 +20,7 @@ it.each(['compose', 'kubernetes', 'kubernetes-job'])('the image of %s has the li
   project.write('it is [a] $lib/one.js', 'import "#sizes"; new URL("./words.txt", import.meta.url); new URL("../.env", import.meta.url);');
   const code = ['it is [a] $lib/words.txt', 'lib/sizes.js', 'lib/package.json', 'more/notes.txt'];
   const others = ['.env', '.npmrc', 'patients.csv', 'monday/worker-00.cbor', 'more/node/vault', 'more/server.key'];
-  for (const name of [...code, ...others]) project.write(name, '{}');
+  for (const name of [...code, ...others, 'more/node/vault.with-0a']) project.write(name, '{}');
   expect(await project.deploy(target, '--include more')).toMatch(/lacks .*\.env, which may be secret/u);
   const ofHunt = target === 'kubernetes-job' ? ['small.yaml', 'table.csv'] : [];
   const expected = [...code, ...ofHunt, 'it is [a] $lib/one.js', 'package-lock.json', 'package.json', 'trainer.mjs'];

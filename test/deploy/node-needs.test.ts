@@ -67,7 +67,7 @@ it('a summary gives way to newer data, and is not used for another scenario', as
   project.write('net/127.0.0.1/table.csv', `${project.read('table.csv')}\n1,1,a`);
   expect(await configOf(project, 'worker-00')).not.toEqual(fromSummary);
   expect(await project.load('aggregator-00'))
-    .toMatchObject({ notes: expect.arrayContaining([expect.stringMatching(/^table\.csv has changed since/u)]) });
+    .toMatchObject({ notes: expect.arrayContaining([expect.stringMatching(/^warning: table\.csv has changed since/u)]) });
   project.remove('net/127.0.0.1/table.csv');
   project.edit('net/127.0.0.1/scenario.yaml', 'softmax', 'mlp');
   expect(await project.load('worker-00')).toContain('is of another scenario or other code: repeat orrery deploy');

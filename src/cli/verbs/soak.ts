@@ -110,7 +110,7 @@ async function networkOf(file: string, { flags, seed, durationUs, systems, termi
     const advice = 'name an observation that its work records, by --work KIND or by "sometimes: KIND" under expect';
     throw new CommandRefused(`${file}: a network that stands still is flat too, so a soak must see its progress; ${advice}`);
   }
-  for (const note of [...loaded.notes, ...unappliedKeyNotes(loaded, 'soak')]) terminal.words(note);
+  for (const note of unappliedKeyNotes(loaded, 'soak')) terminal.words(note);
   const reading = { fresh: true, signal: terminal.interrupted, tell: terminal.words };
   const data = await readDataFiles(scenario, registry, loaded.place, dataFoldersOf(terminal.environment), reading);
   if (data.kind === 'refused') throw refused(data.problems);
