@@ -38,8 +38,8 @@ export function isReplaceable(path: string, kind: FileKind): boolean {
 
 export function refuseForeignFile(path: string, kind: FileKind): void {
   if (isReplaceable(path, kind)) return;
-  const remedy = 'it stays as it is: move it away, or name another path';
-  throw new FolderRefused(`${path} exists, and is no ${kind.name} that Orrery wrote; ${remedy}`, path);
+  const remedy = 'Move it away, or name another path';
+  throw new FolderRefused(`cannot write ${path}: it exists, and is no ${kind.name} that Orrery wrote. ${remedy}`, path);
 }
 
 export interface OwnFile {

@@ -2,7 +2,7 @@
  * Writes files completely or not at all: under a temporary name first, then under their own. A full disk or a kill
  * leaves the earlier content. All functions make the parent folders, and throw `FolderRefused`.
  */
-import { linkSync, lstatSync, mkdirSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, linkSync, lstatSync, mkdirSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { FolderRefused, orRefuse } from './refused.ts';
 
@@ -48,7 +48,7 @@ function withDraft(
   path: string, content: string | Uint8Array, options: WriteOptions, publish: (draft: string) => void,
 ): void {
   const draft = draftOf(path);
-  mkdirSync(dirname(path), { recursive: true });
+  if (!existsSync(dirname(path))) mkdirSync(dirname(path), { recursive: true });
   rmSync(draft, { force: true }); // In a container, a killed process may have had the same pid.
   try {
     writeFileSync(draft, content, { ...options, flag: 'wx' });

@@ -21,7 +21,7 @@ describe('orrery report', () => {
     writeFileSync(join(place, 'file'), '');
     const unwritable = await orrery(['report', folder, '--out', join(place, 'file', 'page.html')], engine);
     expect(unwritable).toMatchObject({ exitCode: 2, results: [] });
-    expect(unwritable.words[0]).toMatch(/^orrery: cannot make .*file: /u);
+    expect(unwritable.words[0]).toMatch(/^orrery: cannot write .*: a part of the path is a file$/u);
     const both = await orrery(['report', folder, folder, '--compare', '--out', join(place, 'both.html')], engine);
     expect(both).toMatchObject({ exitCode: 0, results: [join(place, 'both.html')] });
     expect(readFileSync(join(place, 'both.html'), 'utf8')).toContain('Two runs side by side');

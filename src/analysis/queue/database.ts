@@ -69,10 +69,16 @@ export function refusalOf(error: unknown, address: QueueAddress): QueueRefused {
   return new QueueRefused(`${shown} cannot serve as a queue: ${message}`);
 }
 
+const wasiNoSpace = 51;
+
 /** An error's message. For a host with several addresses, Node's `AggregateError` has messages only in its inner errors. */
 export function wordsOf(error: unknown): string {
   if (error instanceof AggregateError && error.message === '') return error.errors.map(wordsOf).join('; ');
-  return error instanceof Error ? error.message : String(error);
+  if (error instanceof Error) return error.message;
+  // PGlite's file system throws plain objects with the numbers of WASI.
+  const { errno }: { errno?: number } = error ?? {};
+  if (errno === undefined) return String(error);
+  return errno === wasiNoSpace ? 'no space is left on the disk' : `its files cannot be used (WASI error ${errno})`;
 }
 
 /** Waits for a server that is still starting; a wrong password or version is reported at once. */
@@ -149,10 +155,11 @@ async function firstAccepted([pool, ...others]: readonly Pool[]): Promise<Pool> 
 }
 
 async function openPglite(address: PgliteAddress): Promise<QueueDatabase> {
-  const { path, unlock } = lockPgliteFolder(address);
+  const { path, markOpened, unlock } = lockPgliteFolder(address);
   const [{ PGlite }, { fromPglite }] = await Promise.all([import('@electric-sql/pglite'), import('pg-boss')]);
   try {
     const pglite = await PGlite.create(path);
+    markOpened();
     const adapter = fromPglite(pglite);
     return {
       address,

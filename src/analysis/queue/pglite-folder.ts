@@ -4,7 +4,7 @@
  * PGlite does not lock out a second process, and concurrent writes destroy the database (electric-sql/pglite issue 709), so the lock
  * is taken before it is opened. A lock whose process is gone has no effect (see node/storage/lock).
  */
-import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { livingOwner, lockFileName, writeLock } from '../../node/storage/lock.ts';
 import { QueueRefused } from './address.ts';
@@ -13,8 +13,12 @@ import type { PgliteAddress } from './address.ts';
 /** PGlite's own files, inside the folder. */
 const databaseName = 'database';
 
+/** Exists until the database has been opened once. Before that it has no results, and a kill may leave half of it. */
+const unfinishedName = 'database.unfinished';
+
 export interface LockedFolder {
   readonly path: string;
+  readonly markOpened: () => void;
   readonly unlock: () => void;
 }
 
@@ -22,7 +26,7 @@ export interface LockedFolder {
 export function lockPgliteFolder({ folder, shown }: PgliteAddress): LockedFolder {
   try {
     mkdirSync(folder, { recursive: true });
-    const strangers = readdirSync(folder).filter((name) => name !== databaseName && name !== lockFileName);
+    const strangers = readdirSync(folder).filter((name) => ![databaseName, unfinishedName, lockFileName].includes(name));
     if (strangers.length > 0 && !existsSync(join(folder, databaseName))) {
       throw new QueueRefused(`${shown} is not a queue folder (it holds ${strangers[0]}); it stays as it is`);
     }
@@ -35,10 +39,18 @@ export function lockPgliteFolder({ folder, shown }: PgliteAddress): LockedFolder
   rmSync(join(folder, lockFileName), { force: true });
   try {
     writeLock(folder);
-  } catch {
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     throw inUse(shown, 'another process, which came first');
   }
-  return { path: join(folder, databaseName), unlock: () => rmSync(join(folder, lockFileName), { force: true }) };
+  const [path, unfinished] = [join(folder, databaseName), join(folder, unfinishedName)];
+  if (existsSync(unfinished)) rmSync(path, { recursive: true, force: true });
+  if (!existsSync(path)) writeFileSync(unfinished, '');
+  return {
+    path,
+    markOpened: () => rmSync(unfinished, { force: true }),
+    unlock: () => rmSync(join(folder, lockFileName), { force: true }),
+  };
 }
 
 function inUse(shown: string, who: string): QueueRefused {

@@ -29,7 +29,7 @@ const checkResults: ResultsKind = {
   files: [
     [/^check\.json$/u, jsonKind('summary', 'model', 'order', 'unique')],
     [/^counterexamples\/[^/]+\/path\.txt$/u, { name: 'path', head: /^How "/u }],
-    [/^counterexamples\/[^/]+\/scenario\.yaml$/u, { name: 'scenario', head: /\bnodes"?:/u }],
+    [/^counterexamples\/[^/]+\/scenario\.yaml$/u, { name: 'scenario', head: /^/u }], // A model chooses the text.
   ],
 };
 

@@ -41,7 +41,8 @@ export function init(given: string, flags: InitFlags, { terminal }: Surroundings
     for (const [path, text] of files) outcomes.set(path, create(join(folder, path), text));
     const path = join(folder, 'package.json');
     outcomes.set('package.json', manifest.text === undefined ? 'kept' : existsSync(path) ? 'extended' : 'created');
-    if (manifest.text !== undefined) replaceFile(path, manifest.text, { flush: true });
+    const write = existsSync(path) ? replaceFile : createFile;
+    if (manifest.text !== undefined) write(path, manifest.text, { flush: true });
   } catch (error) {
     throw new CommandRefused(`The project cannot be written to ${given} (${(error as Error).message}). Name a writable folder.`);
   }

@@ -57,7 +57,6 @@ export async function shrink(run: string, flags: ShrinkFlags, { terminal, engine
   if (flags.keep === true && flags.out !== undefined) {
     throw new CommandRefused('--keep and --out both choose the output file: use only one of them');
   }
-  if (flags.out !== undefined) refuseForeignFile(flags.out, shrunkKind);
   const fromMs = terminal.nowMs();
   const loaded = await engine();
   const opened = await openFailingRun({
@@ -71,6 +70,7 @@ export async function shrink(run: string, flags: ShrinkFlags, { terminal, engine
   if (flags.out !== undefined && resolve(flags.out) === resolve(opened.file)) {
     throw new CommandRefused(`--out ${flags.out} is the scenario that is to be shrunk: give the smaller one another name`);
   }
+  if (flags.out !== undefined) refuseForeignFile(flags.out, shrunkKind);
   const asked: ShrinkRequest = { name: opened.scenario.name, flags, terminal, fromMs };
   installNodeTripwires();
   await startBackendOnNode();

@@ -117,8 +117,16 @@ function holdsRecords(path: string): boolean {
   }
 }
 
-/** The error for a damaged file, with advice. */
+/** SQLITE_IOERR and SQLITE_FULL. Even a reader needs space, for the file `-shm`. */
+const codesOfDisk: readonly number[] = [10, 13];
+
+/** The error for a file that cannot be read, with advice. */
 export function damagedFile(path: string, why: string, cause?: unknown): RecordsRefused {
+  const { errcode = 0 }: { errcode?: number } = cause ?? {};
+  if (codesOfDisk.includes(errcode & 0xff)) {
+    const remedy = 'the disk is full or failing. Free some space, and try again';
+    return new RecordsRefused(`${path} cannot be opened (${why}): ${remedy}`, path, cause);
+  }
   // A leftover WAL file would corrupt a database that replaces this one.
   const choices = 'restore it from a backup, or move it away and let the node start without its stored state';
   const advice = `${choices}, each time together with ${basename(path)}-wal`;

@@ -42,7 +42,8 @@ function adviceOnKinds({ privacy }: TrainerWords, tensors: unknown): readonly st
   if (privacy?.mechanism !== 'dp-fedavg' || !Schema.is(ProcessModel.fields.tensors)(tensors)) return [];
   const names = tensors.filter(isUndeclared).map(({ name }) => name);
   if (names.length === 0) return [];
-  const remedy = 'Give a tensor that changes the kind statistic or variance, and the others the kind frozen (docs/trainers.md).';
+  const remedy = 'Give a tensor that changes the kind statistic or variance, and the others the kind frozen, ' +
+    'as in serve_torch(…, kinds={"NAME": "frozen"}) (docs/trainers.md).';
   return [`training.privacy keeps the first values of untrained tensors without a kind: ${fewOf(names)}. ${remedy}`];
 }
 

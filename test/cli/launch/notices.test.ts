@@ -21,7 +21,9 @@ test('a notice lists what the roles of the scenario store, and nothing of other 
   expect(JSON.parse(await project.output(notice))).toEqual({ files: ['notices/privacy-notice.md', 'notices/terms.md'], unfilled: [] });
   const { entries } = JSON.parse(await project.output('privacy inventory clinic.yaml --json')) as { entries: Record<string, string>[] };
   for (const text of ['privacy-notice', 'terms'].map((name) => project.read(`notices/${name}.md`))) {
-    for (const { holds, personal } of entries) expect(text.includes(holds!), holds).toBe(personal !== 'no');
+    for (const { holds, personal, inNotices = true } of entries) {
+      expect(text.includes(holds!), holds).toBe(personal !== 'no' && inNotices);
+    }
     for (const words of ['Example Ltd', 'not legal advice', 'The rows that each person gave', 'adds noise']) expect(text).toContain(words);
     expect(text).not.toMatch(/validator|chat|\{\{/u);
   }

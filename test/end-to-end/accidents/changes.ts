@@ -1,0 +1,74 @@
+/** Shows a test each change that this process is about to make to the files in a folder. SQLite's are not seen. */
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { resolve, sep } from 'node:path';
+
+export interface Change {
+  /** Counted from 0. */
+  readonly index: number;
+  readonly needsSpace: boolean;
+  /** Does a part of the change, as a kill or a full disk would: half of the bytes, or most of a removed folder. */
+  readonly tear: () => void;
+}
+
+type Call = (...given: unknown[]) => unknown;
+
+/** For each function of node:fs, the position of the path that it changes. */
+const pathPositions = {
+  writeFile: 0, appendFile: 0, write: 0, open: 0, mkdir: 0, rm: 0, unlink: 0, truncate: 0,
+  rename: 1, link: 1, symlink: 1, copyFile: 1,
+};
+const writingBytes = ['writeFile', 'appendFile', 'write'];
+const needingSpace = [...writingBytes, 'copyFile', 'symlink'];
+
+function tear(name: string, [target, content, options]: readonly unknown[]): void {
+  if (name === 'rm' && fs.lstatSync(String(target)).isDirectory()) {
+    const names = fs.readdirSync(String(target));
+    for (const entry of names.slice(1)) fs.rmSync(resolve(String(target), entry), { recursive: true });
+  }
+  if (!writingBytes.includes(name)) return;
+  const bytes = Buffer.from(content as Uint8Array);
+  const half = bytes.subarray(0, bytes.length >> 1);
+  if (name === 'writeFile') fs.writeFileSync(target as string, half, options as fs.WriteFileOptions);
+  else fs.appendFileSync(target as string, half);
+}
+
+function changesFolder(folder: string, name: string, target: unknown, flags: unknown): boolean {
+  const path = typeof target === 'number' ? fs.readlinkSync(`/proc/self/fd/${target}`) : resolve(String(target));
+  if (!path.startsWith(folder + sep)) return false;
+  if (name === 'open') return /[wa]/u.test(String(flags));
+  if (name === 'mkdir') return !fs.existsSync(path);
+  return name !== 'rm' || fs.existsSync(path);
+}
+
+/** `onChange` prevents a change by throwing. Returns the function that ends the watching. */
+export function watchChanges(folder: string, onChange: (change: Change) => void): () => void {
+  const undo: (() => void)[] = [];
+  let count = 0;
+  let isNested = false;
+  const wrap = (module: object, key: string, name: string, position: number): void => {
+    const original = Reflect.get(module, key) as Call | undefined;
+    if (original === undefined) return;
+    const watched: Call = (...given) => {
+      if (isNested || !changesFolder(folder, name, given[position], given[1])) return original(...given);
+      isNested = true;
+      try {
+        onChange({ index: count++, needsSpace: needingSpace.includes(name), tear: () => tear(name, given) });
+        return original(...given);
+      } finally {
+        isNested = false;
+      }
+    };
+    Reflect.set(module, key, module === fs ? watched : async (...given: unknown[]) => watched(...given));
+    undo.push(() => Reflect.set(module, key, original));
+  };
+  for (const [name, position] of Object.entries(pathPositions)) {
+    wrap(fs, `${name}Sync`, name, position);
+    wrap(fs.promises, name, name, position);
+  }
+  syncBuiltinESMExports();
+  return () => {
+    for (const restore of undo) restore();
+    syncBuiltinESMExports();
+  };
+}

@@ -1,0 +1,146 @@
+/**
+ * Ordinary accidents: a command that writes runs twice, onto files of the user, after an edit of its scenario, on a full
+ * disk, and with a kill in the middle. No file of the user is lost, no stack trace is shown, and the same command
+ * finishes the work afterwards.
+ */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect } from 'vitest';
+import { randomFraction } from '../../support/random.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { filesOf, imageOf, restoreImage } from './images.ts';
+import type { Image } from './images.ts';
+import { simulatedMachine } from './machines.ts';
+import type { Invocation, Machine, Outcome } from './machines.ts';
+import { projectFiles } from './project.ts';
+import type { Writer } from './project.ts';
+
+const usersText = 'A year of my work, with no other copy.\n';
+
+/** Files that are no results: Orrery's notes for later commands, journals, and those of an open database. */
+const bookkeeping = /^hunts\/(?:recent\/|latest-failure)|\.journal$|-(?:wal|shm)$/u;
+
+function drawn<Item>(items: readonly Item[], count: number): Item[] {
+  const ranked = items.map((item) => ({ item, rank: randomFraction() }));
+  return ranked.sort((left, right) => left.rank - right.rank).slice(0, count).map(({ item }) => item);
+}
+
+class Trial {
+  readonly folder = temporaryFolder();
+  readonly #writer: Writer;
+  readonly #machine: Machine;
+  #line = '';
+  /** The files from before the command, but for those that it is meant to update. */
+  #inputs = new Map<string, string>();
+
+  constructor(writer: Writer, machine: Machine) {
+    this.#writer = writer;
+    this.#machine = machine;
+  }
+
+  async prepare(): Promise<void> {
+    const { line, prepare, after = [], updates } = this.#writer;
+    for (const [name, text] of Object.entries(projectFiles)) this.write(name, text);
+    const addition = await prepare?.(this.folder);
+    this.#line = typeof addition === 'string' ? `${line} ${addition}` : line;
+    for (const earlier of after) {
+      const { exitCode, output } = await simulatedMachine({ folder: this.folder, line: earlier });
+      expect(exitCode, `${earlier}: ${output}`).toBeOneOf([0, 20]);
+    }
+    this.#inputs = new Map([...this.files()].filter(([name]) => updates?.test(name) !== true && !bookkeeping.test(name)));
+  }
+
+  files(): Map<string, string> {
+    return filesOf(imageOf(this.folder));
+  }
+
+  write(name: string, text: string): void {
+    mkdirSync(dirname(join(this.folder, name)), { recursive: true });
+    writeFileSync(join(this.folder, name), text);
+    if (this.#inputs.has(name)) this.#inputs.set(name, text);
+  }
+
+  /** Runs the command, and checks what holds in every situation. */
+  async run(situation: string, otherCodes: readonly (number | null)[], accident?: Invocation['accident']): Promise<Outcome> {
+    const { until, environment, exitCode = 0 } = this.#writer;
+    const outcome = await this.#machine({ folder: this.folder, line: this.#line, until, environment, ...(accident && { accident }) });
+    const told = `${situation}: ${outcome.output}`;
+    expect(/internal error|(?:^|\\n)\s+at .+:\d+:\d+/mu.test(outcome.output), `a stack trace, ${told}`).toBe(false);
+    expect(outcome.exitCode, told).toBeOneOf([exitCode, ...otherCodes]);
+    const files = this.files();
+    const lost = [...this.#inputs].filter(([name, text]) => files.get(name) !== text);
+    expect(lost.map(([name]) => name), `lost files, ${told}`).toEqual([]);
+    return outcome;
+  }
+
+  /** Runs the command where it may have done its work already. */
+  repeat(situation: string): Promise<Outcome> {
+    return this.run(situation, this.#writer.isOnce === true ? [2] : []);
+  }
+
+  /** Keys and times differ between runs, so a result counts as whole if it has most of its length, and can be used. */
+  async expectResults(results: ReadonlyMap<string, string>, situation: string): Promise<void> {
+    const { usedBy, varying, environment } = this.#writer;
+    const files = this.files();
+    const torn = [...results].filter(([name, text]) =>
+      varying?.test(name) !== true && (files.get(name)?.length ?? -1) < 0.75 * text.length);
+    expect(torn.map(([name]) => name), `missing or torn results, ${situation}`).toEqual([]);
+    if (usedBy === undefined) return;
+    const { exitCode, output } = await simulatedMachine({ folder: this.folder, line: usedBy, environment });
+    expect(exitCode, `${usedBy}, ${situation}: ${output}`).toBe(0);
+  }
+
+  async runOntoUsersFile(image: Image, name: string): Promise<void> {
+    restoreImage(this.folder, image);
+    this.write(name, usersText);
+    const { output } = await this.run(`with the user's ${name}`, [2]);
+    const files = this.files();
+    const places = this.#writer.movesAside === true ? [...files.values()] : [files.get(name)];
+    expect(places.some((text) => text?.includes(usersText)), `the user's ${name} is kept: ${output}`).toBe(true);
+  }
+}
+
+/** Tries up to `drawsMax` places for each accident. */
+export async function tryAccidents(writer: Writer, machine: Machine, drawsMax: number): Promise<void> {
+  const trial = new Trial(writer, machine);
+  const { folder } = trial;
+  await trial.prepare();
+  const fresh = imageOf(folder);
+  const first = await trial.run('the first time', []);
+  const done = imageOf(folder);
+  const results = new Map([...trial.files()].filter(([name, text]) => fresh.get(name)?.text !== text && !bookkeeping.test(name)));
+  expect(results.size, 'written files').toBeGreaterThan(0);
+  const second = await trial.repeat('the second time');
+  await trial.expectResults(results, 'the second time');
+
+  const created = [...results.keys()].filter((name) => !fresh.has(name) && writer.varying?.test(name) !== true);
+  for (const name of drawn(created, drawsMax)) await trial.runOntoUsersFile(fresh, name);
+  const folders = [...new Set(created.map((name) => dirname(name)))];
+  for (const name of drawn(folders, drawsMax)) await trial.runOntoUsersFile(done, join(name, 'logo.svg'));
+
+  const bytes = [...results.values()].reduce((sum, text) => sum + text.length + 4_096, 0);
+  const moments = [{ image: fresh, time: 'first', ...first }, { image: done, time: 'second', ...second }]
+    .flatMap((run) => Array.from({ length: run.changes }, (_, change) => ({ ...run, change })));
+  for (const kind of ['full disk', 'kill'] as const) {
+    for (const { image, time, change, changes } of drawn(moments, drawsMax)) {
+      const situation = `a ${kind} at change ${change} of the ${time} time`;
+      restoreImage(folder, image);
+      const accident = { kind, change, freeBytes: Math.floor((bytes * change) / changes) };
+      const cut = await trial.run(situation, kind === 'kill' ? [null, 2] : [2], accident);
+      expect(cut.output, `a misleading message, ${situation}`).not.toMatch(/is damaged|\[object /u);
+      const { output } = await trial.repeat(`after ${situation}`);
+      await trial.expectResults(results, `after ${situation}: ${output}`);
+    }
+  }
+
+  if (writer.edit === undefined) return;
+  const [file, before, after] = writer.edit;
+  restoreImage(folder, done);
+  const text = readFileSync(join(folder, file), 'utf8');
+  expect(text).toContain(before);
+  trial.write(file, text.replace(before, after));
+  await trial.run('after an edit', writer.isOnce === true || writer.refusesEdit === true ? [2] : []);
+  const kept = new Set(trial.files().values());
+  const irreplaceable = [...results].filter(([name]) => /\.(?:pem|key|wallet|safetensors)$/u.test(name));
+  expect(irreplaceable.filter(([, content]) => !kept.has(content)).map(([name]) => name), 'lost by an edit').toEqual([]);
+}
