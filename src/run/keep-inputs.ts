@@ -41,6 +41,8 @@ export function keepInputs(
   const own = [...files].filter(([name]) => name !== recordingName && name !== programFileName && knownDataFile(name) === undefined)
     .filter(([name]) => modelRequestOf(name) === undefined);
   const isSmall = own.reduce((sum, [, bytes]) => sum + bytes.length, 0) <= limits.storedDataBytesMax;
+  // The originals may be personal data that git ignores.
+  if (isSmall && own.length > 0) folder.writeInput(`${dataFolder}/.gitignore`, Buffer.from('*\n'));
   if (isSmall) for (const [name, bytes] of own) folder.writeInput(`${dataFolder}/${name}`, bytes);
   const names = own.map(([name]) => name).join(', ');
   const tooLarge = `Not copied into the run folder, which a replay elsewhere will lack: ${names} (too large).`;

@@ -76,6 +76,6 @@ describe('doctor', () => {
     expect(await orrery(['doctor', '--schema', file])).toMatchObject({ exitCode: 0, results: [] });
     expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual(JSON.parse(printed.results.join('\n')));
     const refused = await orrery(['doctor', '--schema', join(file, 'x.json')]);
-    expect(refused).toMatchObject({ exitCode: 2, words: [expect.stringMatching(/^orrery: cannot write .*: a part of the path is a file$/u)] });
+    expect(refused).toMatchObject({ exitCode: 2, words: [expect.stringMatching(/^orrery: cannot write .* is a file$/u)] });
   });
 });

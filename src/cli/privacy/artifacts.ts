@@ -15,7 +15,7 @@ import type { Surroundings } from '../surroundings.ts';
 import { checked, checkedConsent, now, readBytes, readDocuments, schemaIdOf, writeLines } from './document-files.ts';
 import type { Found } from './document-files.ts';
 import { nameOf } from './flag-values.ts';
-import { compareWithRecord, recordedClaim } from './recorded-claim.ts';
+import { compareWithRecord, recordedClaim, refuseUnnoised } from './recorded-claim.ts';
 import { loadTraining, withoutPrivacy } from './training-scenario.ts';
 
 export interface ArtifactFlags {
@@ -32,9 +32,10 @@ export interface VerifyFlags {
 const modelMebibytesMax = 512;
 
 export async function artifact(name: string, flags: ArtifactFlags, surroundings: Surroundings): Promise<number> {
+  const model = readBytes(flags.model, modelMebibytesMax);
+  refuseUnnoised(flags.model, model);
   const { file, scenario, options } = await loadTraining(name, flags.set, 'deployed', surroundings);
   const { model: shape } = trainedOf(options);
-  const model = readBytes(flags.model, modelMebibytesMax);
   try {
     parametersOfFile(shape, model);
   } catch (error) {

@@ -1,6 +1,7 @@
 /** What the terms in a model file allow its artifact to claim. */
 import * as Schema from 'effect/Schema';
 import { parseJson } from '../../ml/data/encoding.ts';
+import { readSafetensors, SafetensorsRefused } from '../../ml/models/safetensors-reader.ts';
 import type { Metadata } from '../../ml/models/safetensors.ts';
 import { roundsWithinBudget } from '../../protocols/private-training/artifact.ts';
 import type { Artifact } from '../../protocols/private-training/artifact.ts';
@@ -69,4 +70,13 @@ export function compareWithRecord(artifact: Artifact, file: string, metadata: Me
   const why = difference ?? claim.doubts[0];
   if (why === undefined) return [];
   throw new CommandRefused(`the record in ${file} contradicts its artifact (${why}): write the artifact again`);
+}
+
+/** Refuses a model that records a training without noise. No change of the scenario could mend that. */
+export function refuseUnnoised(file: string, model: Uint8Array): void {
+  try {
+    if (readSafetensors(model).metadata[provenanceMarks.privacy] === withoutNoise) throw unnoised(`${file} was trained`);
+  } catch (error) {
+    if (!(error instanceof SafetensorsRefused)) throw error; // The comparison with the scenario's model reports it.
+  }
 }

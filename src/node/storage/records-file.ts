@@ -118,12 +118,12 @@ function holdsRecords(path: string): boolean {
 }
 
 /** SQLITE_IOERR and SQLITE_FULL. Even a reader needs space, for the file `-shm`. */
-const codesOfDisk: readonly number[] = [10, 13];
+const codesOfDisk: ReadonlySet<number> = new Set([10, 13]);
 
 /** The error for a file that cannot be read, with advice. */
 export function damagedFile(path: string, why: string, cause?: unknown): RecordsRefused {
   const { errcode = 0 }: { errcode?: number } = cause ?? {};
-  if (codesOfDisk.includes(errcode & 0xff)) {
+  if (codesOfDisk.has(errcode & 0xff)) {
     const remedy = 'the disk is full or failing. Free some space, and try again';
     return new RecordsRefused(`${path} cannot be opened (${why}): ${remedy}`, path, cause);
   }

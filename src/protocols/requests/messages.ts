@@ -50,7 +50,10 @@ function isJsonObject(text: string): boolean {
 
 export const MinerConfig = Schema.String.check(
   Schema.isMaxLength(8_192),
-  Schema.makeFilter(isJsonObject, { expected: 'the text of a JSON object' }),
+  Schema.makeFilter(isJsonObject, {
+    expected: 'the text of a JSON object',
+    arbitraryConstraint: { patterns: [/^\{(?:"[a-z]{1,8}":\d)?\}$/u] }, // For tests that draw messages.
+  }),
 );
 
 const miner = Schema.optionalKey(Line);

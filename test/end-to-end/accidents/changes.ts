@@ -19,7 +19,7 @@ const pathPositions = {
   rename: 1, link: 1, symlink: 1, copyFile: 1,
 };
 const writingBytes = ['writeFile', 'appendFile', 'write'];
-const needingSpace = [...writingBytes, 'copyFile', 'symlink'];
+const needingSpace = new Set([...writingBytes, 'copyFile', 'symlink']);
 
 function tear(name: string, [target, content, options]: readonly unknown[]): void {
   if (name === 'rm' && fs.lstatSync(String(target)).isDirectory()) {
@@ -53,7 +53,7 @@ export function watchChanges(folder: string, onChange: (change: Change) => void)
       if (isNested || !changesFolder(folder, name, given[position], given[1])) return original(...given);
       isNested = true;
       try {
-        onChange({ index: count++, needsSpace: needingSpace.includes(name), tear: () => tear(name, given) });
+        onChange({ index: count++, needsSpace: needingSpace.has(name), tear: () => tear(name, given) });
         return original(...given);
       } finally {
         isNested = false;

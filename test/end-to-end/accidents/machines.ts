@@ -13,7 +13,6 @@ import type { Image } from './images.ts';
 export interface Invocation {
   readonly folder: string;
   readonly line: string;
-  readonly environment?: Readonly<Record<string, string>> | undefined;
   /** A server is interrupted when its output matches. */
   readonly until?: RegExp | undefined;
   /** A simulated disk is full from the change number `change` on; a real one has `freeBytes` left. */
@@ -38,7 +37,7 @@ function withDeadLocks(image: Image): Image {
 }
 
 /** A kill is simulated by restoring, after the command, what was on the disk at that moment. */
-export const simulatedMachine: Machine = async ({ folder, line, until, accident, environment = {} }) => {
+export const simulatedMachine: Machine = async ({ folder, line, until, accident }) => {
   const interruption = new AbortController();
   let output = '';
   let changes = 0;
@@ -60,7 +59,7 @@ export const simulatedMachine: Machine = async ({ folder, line, until, accident,
   process.chdir(folder);
   const exitCode = await main(line.split(' '), {
     result: print, words: print, bytes: async () => {}, nowMs: () => performance.now(),
-    environment, interrupted: interruption.signal,
+    environment: {}, interrupted: interruption.signal,
   }).finally(() => {
     stopWatching();
     process.chdir(before);
@@ -82,13 +81,13 @@ const onSmallDisk = `
 
 export const canMount = (): boolean => spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'tmpfs', '/mnt']).status === 0;
 
-export const realMachine: Machine = async ({ folder, line, until, accident, environment }) => {
+export const realMachine: Machine = async ({ folder, line, until, accident }) => {
   const isFull = accident?.kind === 'full disk';
   const node = [process.execPath, '--import', join(import.meta.dirname, 'kill-at-change.ts')];
   const wrapper = isFull ? ['unshare', '-rm', 'sh', '-c', onSmallDisk, 'sh'] : [];
   const [program, ...words] = [...wrapper, ...node, launcher, ...line.split(' ')];
   const env = {
-    ...process.env, ...environment, PWD: folder, DISK: temporaryFolder(), RESULT: temporaryFolder(),
+    ...process.env, PWD: folder, DISK: temporaryFolder(), RESULT: temporaryFolder(),
     FREE_BYTES: String(accident?.freeBytes), KILL_AT_CHANGE: String(accident?.kind === 'kill' ? accident.change : -1),
   };
   const child = spawn(program!, words, { cwd: folder, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true });

@@ -12,7 +12,6 @@ export interface Writer {
   /** A command that succeeds only on a whole result. */
   readonly usedBy?: string;
   readonly exitCode?: number;
-  readonly environment?: Readonly<Record<string, string>>;
   /** A server has done its work when its output matches. */
   readonly until?: RegExp;
   readonly edit?: readonly [file: string, before: string, after: string];

@@ -1,7 +1,7 @@
 /** Accidents of real processes: SIGKILL, and a small file system that SQLite and child processes fill too. */
 import { test } from 'vitest';
 import { canMount, realMachine } from './machines.ts';
-import { tryAccidents } from './suite.ts';
+import { expectSurvival } from './suite.ts';
 import { fetchingData, writersWithProcesses, writersWithWorkers } from './writers-with-processes.ts';
 import { writers } from './writers.ts';
 
@@ -10,8 +10,8 @@ const lacksMounts = !canMount();
 const withDatabase = writers.filter(({ line }) => /^(?:backup|restore|peer start|privacy (?:enrol|delete|reset))/u.test(line));
 
 for (const writer of [...withDatabase, ...writersWithWorkers, ...writersWithProcesses]) {
-  test.skipIf(lacksMounts)(`orrery ${writer.line} (needs mount namespaces)`, () => tryAccidents(writer, realMachine, drawsMax));
+  test.skipIf(lacksMounts)(`orrery ${writer.line} (needs mount namespaces)`, () => expectSurvival(writer, realMachine, drawsMax));
 }
 
 test.skipIf(lacksMounts || process.env['ORRERY_DATA'] === undefined)('orrery data fetch (needs mount namespaces and ORRERY_DATA)', () =>
-  tryAccidents(fetchingData, realMachine, drawsMax));
+  expectSurvival(fetchingData, realMachine, drawsMax));

@@ -1,12 +1,12 @@
 /** Accidents at drawn places. ORRERY_ACCIDENTS sets how many places are tried for each accident. */
 import { test } from 'vitest';
 import { simulatedMachine } from './machines.ts';
-import { tryAccidents } from './suite.ts';
+import { expectSurvival } from './suite.ts';
 import { writersWithWorkers } from './writers-with-processes.ts';
 import { writers } from './writers.ts';
 
 const drawsMax = Number(process.env['ORRERY_ACCIDENTS'] ?? 2);
 
 for (const writer of [...writers, ...writersWithWorkers]) {
-  test(`orrery ${writer.line}`, () => tryAccidents(writer, simulatedMachine, drawsMax));
+  test(`orrery ${writer.line}`, () => expectSurvival(writer, simulatedMachine, drawsMax));
 }

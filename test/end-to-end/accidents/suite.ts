@@ -5,7 +5,7 @@
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect } from 'vitest';
+import { assert, expect } from 'vitest';
 import { randomFraction } from '../../support/random.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { filesOf, imageOf, restoreImage } from './images.ts';
@@ -45,7 +45,7 @@ class Trial {
     this.#line = typeof addition === 'string' ? `${line} ${addition}` : line;
     for (const earlier of after) {
       const { exitCode, output } = await simulatedMachine({ folder: this.folder, line: earlier });
-      expect(exitCode, `${earlier}: ${output}`).toBeOneOf([0, 20]);
+      assert.equal(exitCode, 0, `${earlier}: ${output}`);
     }
     this.#inputs = new Map([...this.files()].filter(([name]) => updates?.test(name) !== true && !bookkeeping.test(name)));
   }
@@ -62,14 +62,14 @@ class Trial {
 
   /** Runs the command, and checks what holds in every situation. */
   async run(situation: string, otherCodes: readonly (number | null)[], accident?: Invocation['accident']): Promise<Outcome> {
-    const { until, environment, exitCode = 0 } = this.#writer;
-    const outcome = await this.#machine({ folder: this.folder, line: this.#line, until, environment, ...(accident && { accident }) });
+    const { until, exitCode = 0 } = this.#writer;
+    const outcome = await this.#machine({ folder: this.folder, line: this.#line, until, ...(accident && { accident }) });
     const told = `${situation}: ${outcome.output}`;
-    expect(/internal error|(?:^|\\n)\s+at .+:\d+:\d+/mu.test(outcome.output), `a stack trace, ${told}`).toBe(false);
-    expect(outcome.exitCode, told).toBeOneOf([exitCode, ...otherCodes]);
+    assert.isFalse(/internal error|(?:^|\\n)\s+at .+:\d+:\d+/mu.test(outcome.output), `a stack trace, ${told}`);
+    assert.oneOf(outcome.exitCode, [exitCode, ...otherCodes], told);
     const files = this.files();
     const lost = [...this.#inputs].filter(([name, text]) => files.get(name) !== text);
-    expect(lost.map(([name]) => name), `lost files, ${told}`).toEqual([]);
+    assert.deepEqual(lost.map(([name]) => name), [], `lost files, ${told}`);
     return outcome;
   }
 
@@ -80,14 +80,14 @@ class Trial {
 
   /** Keys and times differ between runs, so a result counts as whole if it has most of its length, and can be used. */
   async expectResults(results: ReadonlyMap<string, string>, situation: string): Promise<void> {
-    const { usedBy, varying, environment } = this.#writer;
+    const { usedBy, varying } = this.#writer;
     const files = this.files();
     const torn = [...results].filter(([name, text]) =>
       varying?.test(name) !== true && (files.get(name)?.length ?? -1) < 0.75 * text.length);
-    expect(torn.map(([name]) => name), `missing or torn results, ${situation}`).toEqual([]);
+    assert.deepEqual(torn.map(([name]) => name), [], `missing or torn results, ${situation}`);
     if (usedBy === undefined) return;
-    const { exitCode, output } = await simulatedMachine({ folder: this.folder, line: usedBy, environment });
-    expect(exitCode, `${usedBy}, ${situation}: ${output}`).toBe(0);
+    const { exitCode, output } = await simulatedMachine({ folder: this.folder, line: usedBy });
+    assert.equal(exitCode, 0, `${usedBy}, ${situation}: ${output}`);
   }
 
   async runOntoUsersFile(image: Image, name: string): Promise<void> {
@@ -96,12 +96,12 @@ class Trial {
     const { output } = await this.run(`with the user's ${name}`, [2]);
     const files = this.files();
     const places = this.#writer.movesAside === true ? [...files.values()] : [files.get(name)];
-    expect(places.some((text) => text?.includes(usersText)), `the user's ${name} is kept: ${output}`).toBe(true);
+    assert.isTrue(places.some((text) => text?.includes(usersText)), `the user's ${name} is kept: ${output}`);
   }
 }
 
 /** Tries up to `drawsMax` places for each accident. */
-export async function tryAccidents(writer: Writer, machine: Machine, drawsMax: number): Promise<void> {
+export async function expectSurvival(writer: Writer, machine: Machine, drawsMax: number): Promise<void> {
   const trial = new Trial(writer, machine);
   const { folder } = trial;
   await trial.prepare();

@@ -1,6 +1,7 @@
 /** The commands that write files and need no other process. */
 import { chmodSync, cpSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { onTestFinished, vi } from 'vitest';
 import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
 import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
 import { deployedMarks } from '../../../src/protocols/training/provenance.ts';
@@ -23,6 +24,12 @@ export const deployChain = 'deploy chain/chain.yaml --target systemd --out chain
 function withPatients(folder: string): void {
   withClinic(folder);
   writeFileSync(join(folder, 'rows.csv'), 'subject,age,pulse,height,site,label\ndi,30,61,1.7,north,low\n');
+}
+
+function withPassphrase(folder: string): void {
+  withClinic(folder);
+  vi.stubEnv('ORRERY_VAULT_PASSPHRASE', 'seven planets in a row');
+  onTestFinished(() => void vi.unstubAllEnvs());
 }
 
 function withDeployedModel(folder: string): void {
@@ -81,7 +88,7 @@ export const writers: readonly Writer[] = [
   { ...ofWorker, line: 'privacy revoke ada worker-00' },
   { ...ofWorker, line: 'privacy delete ada worker-00' },
   { ...ofWorker, line: 'privacy reset worker-00' },
-  { ...ofWorker, line: 'privacy encrypt worker-00', environment: { ORRERY_VAULT_PASSPHRASE: 'seven planets in a row' } },
+  { ...ofWorker, line: 'privacy encrypt worker-00', prepare: withPassphrase },
   { line: 'privacy artifact clinic.yaml --model model.safetensors --out new.json', prepare: withDeployedModel, isOnce: true },
   { line: 'privacy notice small.yaml', edit: moreWorkers, isOnce: true },
 ];
