@@ -1,6 +1,6 @@
 /**
  * The provenance of a running node. Each site has its own copy of the scenario, and workers add the noise,
- * so an aggregator records the terms that its peers state. This guards against mistakes, not against liars.
+ * so an aggregator records the terms that its peers state. This guards against mistakes, not against Byzantine nodes.
  */
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../crypto/digest.ts';

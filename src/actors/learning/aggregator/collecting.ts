@@ -112,7 +112,7 @@ export const partIsDue = ({ context }: Step): boolean => {
 };
 
 /** Later requests of a round reuse an unchanged sum. The first ones could too, but stored runs would no longer replay. */
-const requestsSummedAnew = 4;
+const requestsSummedAgain = 4;
 
 /** Whether a part of the present term, list and round holds exactly the `count` updates that were taken. */
 function holdsSameUpdates({ agreement, openRound, workers }: AggregatorContext, part: PartOffered, count: number): boolean {
@@ -134,7 +134,7 @@ export const makePart = step((draft) => {
     .map(({ node, update: taken }) => ({ worker: node, update: taken.update, samples: taken.samples }));
   if (updates.length === 0) return offer(draft, { sum: null, samples: 0, fingerprint: 0, counted: [], refused: [] });
   const { offered } = context;
-  const mayReuse = attempt > Math.min(requestsSummedAnew, 2 * updates.length);
+  const mayReuse = attempt > Math.min(requestsSummedAgain, 2 * updates.length);
   if (offered !== null && mayReuse && holdsSameUpdates(context, offered, updates.length)) {
     return offer(draft, { ...offered, counted: updates.map(({ worker }) => worker), refused: [] }, offered.list);
   }
@@ -216,7 +216,7 @@ function offer(draft: Draft, { sum = null, samples = 0, fingerprint = 0, counted
   const offered = { node: agreement.self, ...part, counted: taken };
   const offers = draft.context.offers.filter(({ round }) => round === making.round);
   const isKnown = offers.some((earlier) => earlier.samples === samples && earlier.fingerprint === fingerprint);
-  const added = isKnown && making.attempt > requestsSummedAnew ? [] : [{ round: making.round, samples, fingerprint }];
+  const added = isKnown && making.attempt > requestsSummedAgain ? [] : [{ round: making.round, samples, fingerprint }];
   patch(draft, { offered, offers: [...offers, ...added] });
   const failed = failedAmong(draft.context.workers.rows);
   if (leads(draft.context)) {
