@@ -70,6 +70,14 @@ export function summaryBytes(
   return concatBytes(sha256Node(bytes), bytes);
 }
 
+function bytesIfReadable(path: string): Uint8Array | undefined {
+  try {
+    return readFileSync(path);
+  } catch {
+    return undefined; // A node that has its data starts without a summary.
+  }
+}
+
 /** The summary beside the scenario or in a data folder, or why there is none to use. */
 export function readSummary(
   loaded: LoadedScenario, file: string, dataFolders: string | undefined,
@@ -79,7 +87,8 @@ export function readSummary(
     const stats = statSync(path, { throwIfNoEntry: false });
     if (stats?.isFile() !== true) continue;
     if (stats.size > fileBytesMax) return `${path} is larger than 256 MiB`;
-    const bytes = readFileSync(path);
+    const bytes = bytesIfReadable(path);
+    if (bytes === undefined) return `${path} cannot be read`;
     const content = bytes.subarray(digestBytes);
     if (!equalBytes(sha256Node(content), bytes.subarray(0, digestBytes))) return `${path} is damaged`;
     const summary = decode(content) as DataSummary | undefined;

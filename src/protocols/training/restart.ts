@@ -44,8 +44,8 @@ function progressOf({ role, records }: NodeAtStart, earlier: StoredProvenance | 
 }
 
 function refusal({ role }: NodeAtStart, difference: string): string {
-  const again = role === 'worker' ? 'run `orrery privacy reset` on it' : 'move its records.sqlite and journal away';
-  return `${difference}. Nothing was changed: restore the scenario and its data, or ${again} to begin a new training`;
+  const remedy = role === 'worker' ? 'run `orrery privacy reset` on it' : 'move its records.sqlite and journal away';
+  return `${difference}. Nothing was changed: restore the scenario and its data, or ${remedy} to begin a new training`;
 }
 
 function whyOtherModel(

@@ -20,6 +20,9 @@ const usersText = 'A year of my work, with no other copy.\n';
 /** Files that are no results: Orrery's notes for later commands, journals, and those of an open database. */
 const bookkeeping = /^hunts\/(?:recent\/|latest-failure)|\.journal$|-(?:wal|shm)$/u;
 
+/** 2 is a refused command, and 3 an operation that a peer refused. */
+const exitCodesAfter = { 'kill': [null, 2], 'full disk': [2, 3] };
+
 function drawn<Item>(items: readonly Item[], count: number): Item[] {
   const ranked = items.map((item) => ({ item, rank: randomFraction() }));
   return ranked.sort((left, right) => left.rank - right.rank).slice(0, count).map(({ item }) => item);
@@ -126,7 +129,7 @@ export async function expectSurvival(writer: Writer, machine: Machine, drawsMax:
       const situation = `a ${kind} at change ${change} of the ${time} time`;
       restoreImage(folder, image);
       const accident = { kind, change, freeBytes: Math.floor((bytes * change) / changes) };
-      const cut = await trial.run(situation, kind === 'kill' ? [null, 2] : [2], accident);
+      const cut = await trial.run(situation, exitCodesAfter[kind], accident);
       expect(cut.output, `a misleading message, ${situation}`).not.toMatch(/is damaged|\[object /u);
       const { output } = await trial.repeat(`after ${situation}`);
       await trial.expectResults(results, `after ${situation}: ${output}`);
