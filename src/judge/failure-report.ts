@@ -59,7 +59,7 @@ const placeInCode = /^\s*at /u;
 export function failureReport(input: FailureReportInput): string {
   const { verdict, scenario, seed, world, findings } = input;
   const [first, ...others] = findings;
-  const numbers = input.lastEvent === undefined ? '' : ` (numbered up to ${input.lastEvent}, with gaps)`;
+  const numbers = (input.lastEvent ?? 0) === 0 ? '' : ` (numbered up to ${input.lastEvent}, with gaps)`;
   const time = `${toSecondsText(input.virtualUs)} s${world === 'sim' ? ' of virtual time' : ''}`;
   const lines = [
     ...wrapped(`${headingOf(verdict, findings)}  ${scenario}, seed ${seed}, in the world "${world}"`, '  ', 2),

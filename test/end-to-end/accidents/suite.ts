@@ -20,8 +20,8 @@ const usersText = 'A year of my work, with no other copy.\n';
 /** Files that are no results: Orrery's notes for later commands, journals, and those of an open database. */
 const bookkeeping = /^hunts\/(?:recent\/|latest-failure)|\.journal$|-(?:wal|shm)$/u;
 
-/** 2 is a refused command, and 3 an operation that a peer refused. */
-const exitCodesAfter = { 'kill': [null, 2], 'full disk': [2, 3] };
+/** 2 is a refused command, 3 an operation that a peer refused, and 21 a live run whose node crashed. */
+const exitCodesAfter = { 'kill': [null, 2], 'full disk': [2, 3, 21] };
 
 function drawn<Item>(items: readonly Item[], count: number): Item[] {
   const ranked = items.map((item) => ({ item, rank: randomFraction() }));
