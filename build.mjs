@@ -28,7 +28,7 @@ async function build() {
   const env = { ...process.env, NODE_ENV: 'production' };
   // `npm test` checks the types. Unions in declarations follow the order in which the compiler met their members, so it gets one thread.
   const compiling = [compiler, '-p', 'tsconfig.build.json', '--noCheck', '--singleThreaded'];
-  for (const step of [compiling, [join('release', 'finish-build.ts')]]) {
+  for (const step of [compiling, [join('tools', 'release', 'finish-build.ts')]]) {
     const { status } = spawnSync(process.execPath, step, { stdio: 'inherit', env });
     if (status !== 0) return status ?? 1;
   }

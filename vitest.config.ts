@@ -19,8 +19,8 @@ const files = list === undefined ? testFiles() : readFileSync(list, 'utf8').spli
 
 /** These replace a module or its exports, which takes Vite. */
 const mocking = new Set([
-  'test/node/storage/journal.test.ts',
-  'test/protocols/ledger/state-tree.test.ts',
+  'test/live/node/storage/journal.test.ts',
+  'test/protocols/chain/ledger/state-tree.test.ts',
   'test/scenarios/stolen-device.long.test.ts',
 ]);
 const [mocked, plain] = [files.filter((file) => mocking.has(file)), files.filter((file) => !mocking.has(file))];

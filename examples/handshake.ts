@@ -1,5 +1,5 @@
 /**
- * The role `peer`, as it is deployed, with an intruder for a network. docs/intruder.md lists the results.
+ * The role `peer`, as it is deployed, with an intruder for a network. docs/guides/intruder.md lists the results.
  *
  * Peers accept strangers, and their rate limits, deadlines and memory of past handshakes are off, so the cryptography stands alone.
  */
@@ -11,7 +11,7 @@ import type { Property } from '../src/kernel/properties.ts';
 import {
   agreement, honestPeersAgree, initiatorAgreement, noManInTheMiddle, responderAgreement, secret,
 } from '../src/protocols/security.ts';
-import { protocolVersion } from '../src/protocols/sessions/messages.ts';
+import { protocolVersion } from '../src/protocols/peers/sessions/messages.ts';
 
 /** A check ends at the first violation, so each attack has a goal of its own. */
 const goals: Readonly<Record<string, readonly Property[]>> = {

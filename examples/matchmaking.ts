@@ -1,5 +1,5 @@
 /**
- * Peers form groups by the real module, src/protocols/matchmaking. Links keep their order, and may lose messages.
+ * Peers form groups by the real module, src/protocols/swarm/matchmaking. Links keep their order, and may lose messages.
  *
  * The model has no clock: a wait or a request may time out at any moment, within its budget, so every false alarm is covered.
  * `rules` plants the rules of hivemind around the same module (matchmaking/planted.ts).

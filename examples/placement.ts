@@ -1,16 +1,16 @@
 /**
- * Servers divide a model by the real planner, src/protocols/placement/plans.ts. One may join late, and one may die.
+ * Servers divide a model by the real planner, src/protocols/inference/placement/plans.ts. One may join late, and one may die.
  *
  * Each server acts on the last offer that it heard from each other one, however old. A link holds the sender's latest offer.
  * `rules=petals` plants the rule of Petals, by which two servers move to the same gap and back for ever (its issue 389).
  */
 import { defineModel } from '../src/checker/model-file.ts';
 import { makeNodeId } from '../src/kernel/ids.ts';
-import type { Plan } from '../src/protocols/placement/messages.ts';
-import { nextPlan, plannedSpan, planText } from '../src/protocols/placement/plans.ts';
-import { includes, layersOf } from '../src/protocols/placement/spans.ts';
-import type { Span } from '../src/protocols/placement/spans.ts';
-import { spanWords } from '../src/protocols/placement/words.ts';
+import type { Plan } from '../src/protocols/inference/placement/messages.ts';
+import { nextPlan, plannedSpan, planText } from '../src/protocols/inference/placement/plans.ts';
+import { includes, layersOf } from '../src/protocols/inference/placement/spans.ts';
+import type { Span } from '../src/protocols/inference/placement/spans.ts';
+import { spanWords } from '../src/protocols/inference/placement/words.ts';
 
 /** `heard` has the last plan of each other server, or null for one that it takes for absent. */
 type Server = { readonly life: 'unborn' | 'alive' | 'dead'; readonly plan: Plan; readonly heard: readonly (Plan | null)[] };

@@ -1,5 +1,5 @@
 /**
- * The clients of a secure sum (src/protocols/secure-sum) against a server that lies. Their real acts run in real vaults, on the
+ * The clients of a secure sum (src/protocols/learning/secure-sum) against a server that lies. Their real acts run in real vaults, on the
  * simulator's stand-ins for cryptography. Clients are named by their seats.
  *
  * The server takes the clients in turn. It may send each one the shares of any dealers, any list of survivors and the request to mask,
@@ -11,8 +11,8 @@
  */
 import { defineModel } from '../src/checker/model-file.ts';
 import type { Model, ModelProperty } from '../src/checker/model.ts';
-import { safeThreshold } from '../src/protocols/secure-sum/options.ts';
-import type { SecureSumOptions } from '../src/protocols/secure-sum/options.ts';
+import { safeThreshold } from '../src/protocols/learning/secure-sum/options.ts';
+import type { SecureSumOptions } from '../src/protocols/learning/secure-sum/options.ts';
 import { Clients, seatsIn, seatsText } from './secure-sum/clients.ts';
 import type { Advertised, Client, Seats, Setting } from './secure-sum/clients.ts';
 import { exposureOf, nothingExposed } from './secure-sum/exposure.ts';

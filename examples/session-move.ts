@@ -4,8 +4,8 @@
  * The client may move at any time, so every false alarm is covered. A link may fall silent in one direction, or close and be replaced.
  */
 import { defineModel } from '../src/checker/model-file.ts';
-import { acknowledge, duePieces, emptyOutbox, withPiece } from '../src/protocols/tunnel/delivery.ts';
-import type { Outbox } from '../src/protocols/tunnel/delivery.ts';
+import { acknowledge, duePieces, emptyOutbox, withPiece } from '../src/protocols/tunnels/tunnel/delivery.ts';
+import type { Outbox } from '../src/protocols/tunnels/tunnel/delivery.ts';
 
 type Link = {
   /** To the server: an acknowledgement, with the turn of a move or 0. To the client: the numbers of pieces. */

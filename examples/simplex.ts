@@ -1,5 +1,5 @@
 /**
- * The voting rules of Simplex (src/protocols/simplex/rules.ts), for three honest validators and a Byzantine one.
+ * The voting rules of Simplex (src/protocols/chain/simplex/rules.ts), for three honest validators and a Byzantine one.
  *
  *     orrery check examples/simplex.ts
  *     orrery check examples/simplex.ts --symmetry --set views=3
@@ -18,7 +18,7 @@
  */
 import { defineModel } from '../src/checker/model-file.ts';
 import type { Model, Symmetry } from '../src/checker/model.ts';
-import { leaderOf, quorumOf } from '../src/protocols/simplex/votes.ts';
+import { leaderOf, quorumOf } from '../src/protocols/chain/simplex/votes.ts';
 import { ballots, ballotsIn, ballotWords, has, viewsMax } from './simplex/ballots.ts';
 import { propertiesOf } from './simplex/properties.ts';
 import { nextVotesOf, plants, Validators } from './simplex/validators.ts';

@@ -2,7 +2,7 @@
  * Builds the explorer's page: everything that a browser needs, in memory.
  *
  * It takes half a second, so a checkout builds the page again whenever `orrery ui` starts, and no old one is ever served
- * (src/server/page-files.ts). A package brings the page built (release/finish-build.ts), because vite is not installed with Orrery.
+ * (src/explorer/page-files.ts). A package brings the page built (tools/release/finish-build.ts), because vite is not installed with Orrery.
  */
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,4 @@
-/** What `import { … } from 'orrery'` gives; docs/extending.md shows each in use. Helpers for tests are in `orrery/testing`. */
+/** What `import { … } from 'orrery'` gives; docs/guides/roles.md shows each in use. Helpers for tests are in `orrery/testing`. */
 
 // Protocols, roles, properties and adversaries.
 export { protocol } from './actors/handlers/protocol.ts';
@@ -19,14 +19,14 @@ export { Count, Duration, NodeId, Schema, Share, withDefault } from './actors/ha
 export { act, answer, compute, decline, defineRole, observe, raise, reject, roleSetup, save, send, vault } from './actors/define.ts';
 export type { RoleDefinition, RoleEvent } from './actors/define.ts';
 
-// Secrets (docs/vault.md).
+// Secrets (docs/guides/vault.md).
 export { ActRefused, defineAct, forgetEntries, keepPrivate } from './crypto/acts.ts';
 export type { ActContext, SessionCipher } from './crypto/acts.ts';
 export { privateHandle, sessionHandle } from './kernel/vault.ts';
 export type { PrivateRef } from './kernel/vault.ts';
 export { PrivateRefSchema as Private } from './protocols/define.ts';
 
-// What the checker's intruder attacks (docs/intruder.md).
+// What the checker's intruder attacks (docs/guides/intruder.md).
 export { scenarioKey } from './crypto/scenario-keys.ts';
 export {
   MacSchema, NonceSchema, PublicKeySchema, SignatureSchema, VerifyingKeySchema, agreement, honestPeersAgree, intruderFinishes, sealedSchema,

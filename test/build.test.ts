@@ -12,7 +12,7 @@ function checkout(): string {
   const folder = temporaryFolder();
   const files = {
     'node_modules/typescript/bin/tsc': "require('node:fs').mkdirSync('dist', { recursive: true });",
-    'release/finish-build.ts': '',
+    'tools/release/finish-build.ts': '',
     'examples/ring/ring.ts':
       "import { act } from '../../src/actors/define.ts';\nimport { runScenario } from '../../src/testing/testing.ts';\nimport './own.ts';",
   };

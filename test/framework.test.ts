@@ -15,9 +15,8 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 
 /** What belongs to systems: their roles, protocols, live sides and verbs, and the package's entry point, which offers Raft. */
 const ofSystems = new RegExp(`^src/(?:${[
-  String.raw`index\.ts`, String.raw`client/node-client\.ts`, String.raw`scenario/systems-on-demand\.ts`,
-  'capture', 'inference', 'peer', 'tunnel',
-  'cli/(?:capture|chain|infer|launch|market|peer|privacy|receipts|serve|tunnel|vm)',
+  String.raw`index\.ts`, String.raw`live/client/node-client\.ts`, String.raw`scenario/systems-on-demand\.ts`,
+  'apps',
   String.raw`actors/(?:asynchronous|chain|learning|gossip|inference|market|mesh|mixnet|peers|raft|swarm|tunnels|handlers/replica\.ts)`,
   'protocols/[a-z-]+',
 ].join('|')})(?:$|/)`, 'u');

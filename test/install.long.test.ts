@@ -1,7 +1,7 @@
 /**
- * Orrery installed by npm into an empty folder, as users do it, and the steps of docs/getting-started.md there: from a tarball on the
+ * Orrery installed by npm into an empty folder, as users do it, and the steps of docs/start/getting-started.md there: from a tarball on the
  * oldest supported Node, and from a git address on the newest. Each is installed once, and its tests share the project. The tarball
- * is that of `npm run release`, and the tests of docs/releases.md share it.
+ * is that of `npm run release`, and the tests of docs/project/releases.md share it.
  *
  * What npm's cache holds is not fetched again; the rest comes from the registry that npm is configured with.
  */
@@ -16,9 +16,9 @@ import { delimiter, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { exitCodes } from '../src/cli/exit-codes.ts';
-import type { Manifest } from '../src/release/manifest.ts';
-import { verifyRelease } from '../src/release/verify.ts';
+import { exitCodes } from '../src/terminal/exit-codes.ts';
+import type { Manifest } from '../src/platform/release/manifest.ts';
+import { verifyRelease } from '../src/platform/release/verify.ts';
 import { testSeed } from './support/seed.ts';
 import { hasSshKeygen, makeSshKey, writeFiles } from './support/signed-release.ts';
 import { repositoryRoot } from './tidy/sources.ts';
@@ -122,7 +122,7 @@ async function expectExplorer(cwd: string, version: string): Promise<void> {
 }
 
 const failed = exitCodes.fail;
-const guide = readFileSync(join(repositoryRoot, 'docs', 'getting-started.md'), 'utf8');
+const guide = readFileSync(join(repositoryRoot, 'docs/start/getting-started.md'), 'utf8');
 const blocksOf = (language: string): string[] =>
   Array.from(guide.matchAll(/^```(\w+)\n(.*?)^```/gmsu)).filter((block) => block[1] === language).map((block) => block[2]!);
 
@@ -254,7 +254,7 @@ describe.skipIf(!hasSshKeygen)('a release (needs ssh-keygen)', () => {
     const folder = join(scratch, 'downloads');
     cpSync(release, join(folder, 'orrery-0.1.0'), { recursive: true });
     cpSync(keyFile, join(folder, 'publisher.pub'));
-    const [, script] = /```sh\n(echo "publisher .*?)```/su.exec(readFileSync(join(repositoryRoot, 'docs', 'releases.md'), 'utf8'))!;
+    const [, script] = /```sh\n(echo "publisher .*?)```/su.exec(readFileSync(join(repositoryRoot, 'docs/project/releases.md'), 'utf8'))!;
     expect(execute(folder, 'sh', '-ec', script!)).toMatch(/^Good "orrery-release" signature.*\.tgz: OK.*sbom\.cdx\.json: OK\nintact\n$/su);
     expect(manifest().predicate.commit).toBe(execute(repository, 'git', 'rev-parse', 'HEAD').trim());
   });

@@ -11,7 +11,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { pageFiles } from '../src/server/page-files.ts';
+import type { pageFiles } from '../src/explorer/page-files.ts';
 import { testSeed } from './support/seed.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -93,14 +93,14 @@ describe('the packed package', () => {
   afterAll(() => rmSync(project, { recursive: true, force: true }));
 
   test('holds built code and no sources, tests or machine paths', () => {
-    const held = ['LICENSE', 'README.md', 'bin', 'dist', 'package.json', 'scenarios', 'templates'];
+    const held = ['LICENSE', 'README.md', 'assets', 'bin', 'dist', 'package.json', 'scenarios'];
     expect(readdirSync(installed)).toEqual(expect.arrayContaining(held));
     expect(readdirSync(installed)).not.toContain('src');
     expect(readdirSync(installed)).not.toContain('test');
   });
 
   test('brings its documents, with all that they and the README show or link among them', () => {
-    const pages = readdirSync(join(installed, 'docs')).filter((name) => name.endsWith('.md'));
+    const pages = readdirSync(join(installed, 'docs'), { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.md'));
     const documents = ['README.md', 'ARCHITECTURE.md', ...pages.map((name) => `docs/${name}`)];
     const missing = documents.flatMap((document) => {
       const links = readFileSync(join(installed, document), 'utf8').matchAll(/\]\((?<path>(?!https?:)[^)#\s]+)/gu);
@@ -128,7 +128,7 @@ describe('the packed package', () => {
   });
 
   test.each([['explorer', ''], ['chat', 'chat']])('brings the page of the %s built, since a project has no vite', async (_, folder) => {
-    const module = (await import(join(installed, 'dist', 'server', 'page-files.js'))) as { pageFiles: typeof pageFiles };
+    const module = (await import(join(installed, 'dist', 'explorer', 'page-files.js'))) as { pageFiles: typeof pageFiles };
     const files = await module.pageFiles(folder);
     const page = new TextDecoder().decode(files.get('/index.html')?.bytes);
     const [, script] = /src="\.(\/assets\/[^"]+\.js)"/u.exec(page)!;

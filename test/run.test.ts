@@ -10,7 +10,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { repositoryRoot } from './tidy/sources.ts';
 
 const scripts = [
-  'test/run.ts', 'test/support/seed.ts', 'test/support/own-package.ts', 'test/operator/threat-table.ts',
+  'test/run.ts', 'test/support/seed.ts', 'test/support/own-package.ts', 'tools/reference/threat-table.ts',
   ...globSync(['test/tiers/!(*.test).ts', 'src/platform/code-cache/*'], { cwd: repositoryRoot }),
 ];
 const settings = ['vitest.config.ts', 'tsconfig.json', 'tsconfig.source.json', '.oxlintrc.json'];
@@ -21,7 +21,7 @@ beforeEach(() => {
   for (const path of [...scripts, ...settings]) cpSync(join(repositoryRoot, path), join(folder, path));
   symlinkSync(join(repositoryRoot, 'node_modules'), join(folder, 'node_modules'));
   write('package.json', '{ "type": "module" }');
-  write('operator/threats.yaml', 'boundaries: []');
+  write('assets/operator/threats.yaml', 'boundaries: []');
   write('test/tiers/costs.json', '{}');
 });
 
@@ -83,7 +83,7 @@ test('type errors, failing tests, files that cannot be loaded and pure code that
 });
 
 test('a test that a threat cites must be known to the runner', () => {
-  write('operator/threats.yaml', 'boundaries: [{ threats: [{ id: theft, tests: { test/a.long.test.ts: [runs, hides] } }] }]');
+  write('assets/operator/threats.yaml', 'boundaries: [{ threats: [{ id: theft, tests: { test/a.long.test.ts: [runs, hides] } }] }]');
   write('test/a.long.test.ts', `${importVitest}test('runs', () => expect(1).toBe(1));\nif (Date.now() < 0) test('hides', () => {});\n`);
   const { status, output, lastLine } = runTests('--long');
   expect({ status, lastLine }).toEqual({ status: 1, lastLine: '1 passed, 1 failed' });

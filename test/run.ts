@@ -1,5 +1,5 @@
 /**
- * `npm test`: type check, lint and tests. docs/contributing.md#tests has the arguments; those it lacks go to vitest.
+ * `npm test`: type check, lint and tests. docs/project/contributing.md#tests has the arguments; those it lacks go to vitest.
  *
  * Every step runs even when another fails, so that one run tells everything. What passes is quiet. The last line is
  * always `N passed, N failed`: the tests as the runner counted them, and one failure more for each other step that

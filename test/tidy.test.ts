@@ -84,7 +84,7 @@ test('every file of src is reached from the command line, and every file of the 
   ];
   // What roles of others import, and lists of what ships.
   const roles = [
-    'src/index.ts', 'src/client/node-client.ts',
+    'src/index.ts', 'src/live/client/node-client.ts',
     'src/actors/registry.ts', 'src/actors/adversaries/registry.ts', 'src/kernel/well-formed.ts',
   ];
   // What pages of others import, likewise.
@@ -106,7 +106,7 @@ test('dependencies are pinned, explained and locked without a registry', () => {
 });
 
 test('links in documents lead to files that exist', () => {
-  const documents = globSync('{*,{docs,examples,canaries,bench}/**/*}.md', { cwd: repositoryRoot });
+  const documents = globSync('{*,{docs,examples,canaries,tools}/**/*}.md', { cwd: repositoryRoot });
   expect(documents).toContain('ARCHITECTURE.md');
   const link = /\]\((?!https?:|#)([^)\s#]+)/gu;
   const pathsIn = (document: string): string[] => Array.from(readText(document).matchAll(link), ([, path]) => path!);

@@ -2,9 +2,9 @@
 import { primitivesPure } from '../../src/crypto/primitives-pure.ts';
 import type { Value } from '../../src/kernel/codec.ts';
 import type { Micros } from '../../src/kernel/time.ts';
-import { auditOf } from '../../src/protocols/ledger/audit.ts';
-import { eventWords } from '../../src/protocols/ledger/events.ts';
-import type { Action } from '../../src/protocols/ledger/transactions.ts';
+import { auditOf } from '../../src/protocols/chain/ledger/audit.ts';
+import { eventWords } from '../../src/protocols/chain/ledger/events.ts';
+import type { Action } from '../../src/protocols/chain/ledger/transactions.ts';
 import { ticketChallenge } from '../../src/protocols/market/admission.ts';
 import type { MarketRules } from '../../src/protocols/market/books.ts';
 import type { Call } from '../../src/protocols/market/calls.ts';
@@ -12,10 +12,10 @@ import { dutyOf } from '../../src/protocols/market/duties.ts';
 import { soundRules } from '../../src/protocols/market/rules.ts';
 import { faultOfBudget } from '../../src/protocols/personal-data/budget.ts';
 import type { Budget } from '../../src/protocols/personal-data/budget.ts';
-import { bitmapOf, nullifyBallot, quorumIn } from '../../src/protocols/simplex/votes.ts';
-import type { ValidatorSet } from '../../src/protocols/simplex/votes.ts';
-import { execute } from '../../src/protocols/vm/machine.ts';
-import { checkSegment } from '../../src/protocols/work-proof/audits.ts';
+import { bitmapOf, nullifyBallot, quorumIn } from '../../src/protocols/chain/simplex/votes.ts';
+import type { ValidatorSet } from '../../src/protocols/chain/simplex/votes.ts';
+import { execute } from '../../src/protocols/market/vm/machine.ts';
+import { checkSegment } from '../../src/protocols/market/work-proof/audits.ts';
 
 /** The time between two blocks. */
 export const blockUs = 100_000;

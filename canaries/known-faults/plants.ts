@@ -1,18 +1,18 @@
-/** The thirty known faults (docs/known-faults.md). No role and no property knows which of them is planted. */
+/** The thirty known faults (docs/guides/known-faults.md). No role and no property knows which of them is planted. */
 import { altered, lifeCyclePlants, onBooks, withCalls, withParameters } from '../../examples/market/plants.ts';
 import { fromHex } from '../../src/kernel/bytes.ts';
 import { fromBigInt, toBigInt } from '../../src/kernel/integers.ts';
-import { least, shareOf } from '../../src/protocols/ledger/amounts.ts';
-import { digestOf } from '../../src/protocols/ledger/blocks.ts';
-import { entryAt, reputationKey } from '../../src/protocols/ledger/entries.ts';
-import type { Action } from '../../src/protocols/ledger/transactions.ts';
+import { least, shareOf } from '../../src/protocols/chain/ledger/amounts.ts';
+import { digestOf } from '../../src/protocols/chain/ledger/blocks.ts';
+import { entryAt, reputationKey } from '../../src/protocols/chain/ledger/entries.ts';
+import type { Action } from '../../src/protocols/chain/ledger/transactions.ts';
 import { drawChallenge } from '../../src/protocols/market/beacon.ts';
 import type { MarketRules } from '../../src/protocols/market/books.ts';
 import { drawWeighted } from '../../src/protocols/market/draws.ts';
 import { marketJobKey, rosterKey, undrawnKey } from '../../src/protocols/market/entries.ts';
 import { unitsOf } from '../../src/protocols/market/prices.ts';
 import { soundRules as sound } from '../../src/protocols/market/rules.ts';
-import { quorumOf } from '../../src/protocols/simplex/votes.ts';
+import { quorumOf } from '../../src/protocols/chain/simplex/votes.ts';
 import { blockUs, soundParts } from './parts.ts';
 import type { Parts } from './parts.ts';
 

@@ -2,8 +2,8 @@
 import { defineRole, observe } from '../../src/actors/define.ts';
 import type { IssuedCommand } from '../../src/actors/define.ts';
 import { choose, seedKey } from '../../src/kernel/draws.ts';
-import { assembled } from '../../src/protocols/vm/assembler.ts';
-import { scalar } from '../../src/protocols/vm/tensors.ts';
+import { assembled } from '../../src/protocols/market/vm/assembler.ts';
+import { scalar } from '../../src/protocols/market/vm/tensors.ts';
 import { chartOf } from '../stage.ts';
 import { Luck } from './luck.ts';
 import type { Parts } from './parts.ts';

@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 import type { StartInput } from '../../src/kernel/contract.ts';
 import { between, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
-import { BlockSchema } from '../../src/protocols/ledger/blocks.ts';
+import { BlockSchema } from '../../src/protocols/chain/ledger/blocks.ts';
 import { described, withDefault } from '../../src/protocols/quantities.ts';
 import { sometimes } from '../stage.ts';
 import { plantNames } from './plants.ts';

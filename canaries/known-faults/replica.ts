@@ -1,8 +1,8 @@
 /** Executes the validator's blocks again, later and by its own clock. */
 import { defineRole, observe } from '../../src/actors/define.ts';
-import type { Block, Ledger } from '../../src/protocols/ledger/blocks.ts';
-import { buildBlock } from '../../src/protocols/ledger/execution.ts';
-import { ledgerProtocol } from '../../src/protocols/ledger/protocol.ts';
+import type { Block, Ledger } from '../../src/protocols/chain/ledger/blocks.ts';
+import { buildBlock } from '../../src/protocols/chain/ledger/execution.ts';
+import { ledgerProtocol } from '../../src/protocols/chain/ledger/protocol.ts';
 import { chartOf } from '../stage.ts';
 import { firstLedger } from './chain.ts';
 import { partsWith } from './plants.ts';

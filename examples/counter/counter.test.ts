@@ -1,6 +1,6 @@
 /**
  * How to test a role of your own: the counter, by examples, by properties, against a model, and in
- * whole scenarios. docs/testing.md tells what happens here. In an installed package the imports of
+ * whole scenarios. docs/guides/testing.md tells what happens here. In an installed package the imports of
  * src/testing read `orrery/testing`.
  */
 import { deepEqual } from 'node:assert/strict';

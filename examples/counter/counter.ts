@@ -6,7 +6,7 @@
  * lost and none counts twice, whichever node crashes. `hastyCounter` is its twin with a mistake that is easily
  * made: it answers before its disk has kept anything.
  *
- * In order: messages, properties, the two charts, and the roles. docs/testing.md tests it.
+ * In order: messages, properties, the two charts, and the roles. docs/guides/testing.md tests it.
  */
 import * as Schema from 'effect/Schema';
 import { act, defineRole, record, reject, roleSetup, save, send } from '../../src/actors/define.ts';

@@ -1,13 +1,13 @@
 /** The calls that the model tries all of, and from which the hunt for the known faults draws. The rules decide which of them succeed. */
-import { digestOf } from '../../src/protocols/ledger/blocks.ts';
+import { digestOf } from '../../src/protocols/chain/ledger/blocks.ts';
 import { commitmentTo } from '../../src/protocols/market/beacon.ts';
 import type { Call, CallOf } from '../../src/protocols/market/calls.ts';
 import { firstHalfOf, nextPartOf, revealOf } from '../../src/protocols/market/duties.ts';
 import type { Dispute, Lease, MarketJob } from '../../src/protocols/market/entries.ts';
 import { grantConsent } from '../../src/protocols/personal-data/consent.ts';
 import { rememberedByText } from '../../src/protocols/remembered.ts';
-import type { Digest } from '../../src/protocols/simplex/votes.ts';
-import { witnessOf } from '../../src/protocols/work-proof/referee.ts';
+import type { Digest } from '../../src/protocols/chain/simplex/votes.ts';
+import { witnessOf } from '../../src/protocols/market/work-proof/referee.ts';
 import { committedIn, modelOf, terms, trainingsOf, work } from './work.ts';
 
 /** `isFalse` marks contents that an honest worker would not send. */

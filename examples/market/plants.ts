@@ -1,5 +1,5 @@
-/** The known faults of a job's life cycle (docs/known-faults.md). Each replaces a part of the real rules. */
-import { isLess, least } from '../../src/protocols/ledger/amounts.ts';
+/** The known faults of a job's life cycle (docs/guides/known-faults.md). Each replaces a part of the real rules. */
+import { isLess, least } from '../../src/protocols/chain/ledger/amounts.ts';
 import type { Books, MarketRules } from '../../src/protocols/market/books.ts';
 import { soundRules as sound } from '../../src/protocols/market/rules.ts';
 

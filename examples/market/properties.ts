@@ -1,7 +1,7 @@
 /** What must hold of each step. Those properties that runs also judge have the same names here. */
 import type { ValueMap } from '../../src/kernel/codec.ts';
-import type { Events } from '../../src/protocols/ledger/events.ts';
-import { tokensAddUp } from '../../src/protocols/ledger/invariants.ts';
+import type { Events } from '../../src/protocols/chain/ledger/events.ts';
+import { tokensAddUp } from '../../src/protocols/chain/ledger/invariants.ts';
 import type { Call } from '../../src/protocols/market/calls.ts';
 import { consentKey, hasEnded, marketJobKey, memberKey } from '../../src/protocols/market/entries.ts';
 import type { JobStatus, MarketJob } from '../../src/protocols/market/entries.ts';

@@ -1,14 +1,14 @@
 /** The real rules of the market as steps between plain states. A step is a block with one call, or a deadline that passes. */
 import { assert } from '../../src/kernel/assert.ts';
 import type { Value } from '../../src/kernel/codec.ts';
-import { tokensIn } from '../../src/protocols/ledger/audit.ts';
-import { digestOf } from '../../src/protocols/ledger/blocks.ts';
-import type { Ledger, LedgerEvent } from '../../src/protocols/ledger/blocks.ts';
-import { Draft } from '../../src/protocols/ledger/draft.ts';
-import { accountKey, parametersKey, supplyKey } from '../../src/protocols/ledger/entries.ts';
-import type { Key } from '../../src/protocols/ledger/entries.ts';
-import { parameterRules } from '../../src/protocols/ledger/parameters.ts';
-import { emptyTree } from '../../src/protocols/ledger/state-tree.ts';
+import { tokensIn } from '../../src/protocols/chain/ledger/audit.ts';
+import { digestOf } from '../../src/protocols/chain/ledger/blocks.ts';
+import type { Ledger, LedgerEvent } from '../../src/protocols/chain/ledger/blocks.ts';
+import { Draft } from '../../src/protocols/chain/ledger/draft.ts';
+import { accountKey, parametersKey, supplyKey } from '../../src/protocols/chain/ledger/entries.ts';
+import type { Key } from '../../src/protocols/chain/ledger/entries.ts';
+import { parameterRules } from '../../src/protocols/chain/ledger/parameters.ts';
+import { emptyTree } from '../../src/protocols/chain/ledger/state-tree.ts';
 import { ticketChallenge, ticketTarget } from '../../src/protocols/market/admission.ts';
 import type { MarketRules } from '../../src/protocols/market/books.ts';
 import type { Call } from '../../src/protocols/market/calls.ts';
@@ -16,7 +16,7 @@ import { admissionKey, jobIdOf } from '../../src/protocols/market/entries.ts';
 import { marketParameterRules } from '../../src/protocols/market/parameters.ts';
 import type { MarketParameters } from '../../src/protocols/market/parameters.ts';
 import { callMarket, endMarketBlock, marketGenesis, soundRules } from '../../src/protocols/market/rules.ts';
-import { solveTicket } from '../../src/protocols/work-proof/difficulty.ts';
+import { solveTicket } from '../../src/protocols/market/work-proof/difficulty.ts';
 import { consentCall, secretOf } from './calls.ts';
 import { firstModel, terms } from './work.ts';
 

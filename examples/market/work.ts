@@ -1,11 +1,11 @@
 /** One tiny job of the VM, and every way in which a worker may do a lease of it: honestly, or with one step left out. */
 import type { Lease } from '../../src/protocols/market/entries.ts';
 import { rememberedByText } from '../../src/protocols/remembered.ts';
-import type { Digest } from '../../src/protocols/simplex/votes.ts';
-import { rootOfCheckpoints } from '../../src/protocols/work-proof/commitments.ts';
-import { makeJob } from '../../src/protocols/work-proof/kinds.ts';
-import { segmentCount, segmentOf, stateDigest, termsOf } from '../../src/protocols/work-proof/terms.ts';
-import { stateAfter } from '../../src/protocols/work-proof/training.ts';
+import type { Digest } from '../../src/protocols/chain/simplex/votes.ts';
+import { rootOfCheckpoints } from '../../src/protocols/market/work-proof/commitments.ts';
+import { makeJob } from '../../src/protocols/market/work-proof/kinds.ts';
+import { segmentCount, segmentOf, stateDigest, termsOf } from '../../src/protocols/market/work-proof/terms.ts';
+import { stateAfter } from '../../src/protocols/market/work-proof/training.ts';
 
 export const stepsMost = 5;
 

@@ -1,11 +1,11 @@
 /** Peers, the messages between them, and what may happen next. */
 import { makeNodeId } from '../../src/kernel/ids.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import { startMatchmaking, stepMatchmaking } from '../../src/protocols/matchmaking/matchmaking.ts';
-import type { MatchmakingInput } from '../../src/protocols/matchmaking/matchmaking.ts';
-import type { MatchmakingMessage } from '../../src/protocols/matchmaking/messages.ts';
-import { peersOf } from '../../src/protocols/matchmaking/rules.ts';
-import type { Matchmaking, MatchmakingSetup } from '../../src/protocols/matchmaking/state.ts';
+import { startMatchmaking, stepMatchmaking } from '../../src/protocols/swarm/matchmaking/matchmaking.ts';
+import type { MatchmakingInput } from '../../src/protocols/swarm/matchmaking/matchmaking.ts';
+import type { MatchmakingMessage } from '../../src/protocols/swarm/matchmaking/messages.ts';
+import { peersOf } from '../../src/protocols/swarm/matchmaking/rules.ts';
+import type { Matchmaking, MatchmakingSetup } from '../../src/protocols/swarm/matchmaking/state.ts';
 
 type Budgets = { readonly waits: number; readonly timeouts: number; readonly losses: number; readonly restarts: number };
 export type Bounds = Budgets & { readonly steps: number; readonly locks: boolean; readonly namesCandidates: boolean };

@@ -1,6 +1,6 @@
 /** A model of one's own: a linear support vector machine, one class against the rest, with the squared hinge loss. */
-import { defineTrainable } from '../../src/protocols/training/model.ts';
-import type { Batch, Prediction, Weights } from '../../src/protocols/training/model.ts';
+import { defineTrainable } from '../../src/protocols/learning/training/model.ts';
+import type { Batch, Prediction, Weights } from '../../src/protocols/learning/training/model.ts';
 
 /** `slopes` is the gradient of the loss by the predictions. */
 function forward({ weight, bias }: Weights<'weight' | 'bias'>, batch: Batch): Prediction & { readonly slopes: readonly number[] } {

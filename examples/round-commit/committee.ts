@@ -10,7 +10,7 @@ import { assert } from '../../src/kernel/assert.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import type { Observation } from '../../src/kernel/properties.ts';
 import { mayStand } from '../../src/protocols/raft/elections.ts';
-import type { RoundCommitMessage } from '../../src/protocols/round-commit/messages.ts';
+import type { RoundCommitMessage } from '../../src/protocols/learning/round-commit/messages.ts';
 import { awaitsDisk } from '../../src/protocols/raft/rules.ts';
 import { isDiskTrouble } from './actions.ts';
 import type { Action, CommitteeBounds, Cut, Delivery, DiskTrouble, Interruption, Save } from './actions.ts';

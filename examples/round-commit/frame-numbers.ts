@@ -15,8 +15,8 @@
  * second) followers can trade places.
  */
 import type { NodeId } from '../../src/kernel/ids.ts';
-import type { RoundCommitState } from '../../src/protocols/round-commit/committee.ts';
-import type { RoundCommitMessage } from '../../src/protocols/round-commit/messages.ts';
+import type { RoundCommitState } from '../../src/protocols/learning/round-commit/committee.ts';
+import type { RoundCommitMessage } from '../../src/protocols/learning/round-commit/messages.ts';
 
 const [outdatedNumber, currentNumber, earlierTermNumber] = [0, 1, 2] as const;
 

@@ -9,8 +9,8 @@
  */
 import { assert } from '../../src/kernel/assert.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import type { RoundCommitState } from '../../src/protocols/round-commit/committee.ts';
-import type { RoundCommitMessage } from '../../src/protocols/round-commit/messages.ts';
+import type { RoundCommitState } from '../../src/protocols/learning/round-commit/committee.ts';
+import type { RoundCommitMessage } from '../../src/protocols/learning/round-commit/messages.ts';
 import type { CrashVector } from '../../src/protocols/raft/member.ts';
 import { storedIndex } from '../../src/protocols/raft/rules.ts';
 import type { NumberedReaction, Parts } from './parts.ts';

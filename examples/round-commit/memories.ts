@@ -1,5 +1,5 @@
 /**
- * What the properties of protocols/round-commit remember of a path, as numbers.
+ * What the properties of protocols/learning/round-commit remember of a path, as numbers.
  *
  * Properties are judged at every observation, as in a run. What they remember is part of a state, so that
  * a property that breaks by what happened long ago is found, too. Once one is broken, nothing more is
@@ -11,7 +11,7 @@ import type { Value, ValueMap } from '../../src/kernel/codec.ts';
 import { parseNodeId } from '../../src/kernel/ids.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import type { Observation } from '../../src/kernel/properties.ts';
-import { roundCommitProtocol } from '../../src/protocols/round-commit/protocol.ts';
+import { roundCommitProtocol } from '../../src/protocols/learning/round-commit/protocol.ts';
 import { Numbering, PairTable } from './numbering.ts';
 import type { Reaction } from './seat.ts';
 

@@ -9,7 +9,7 @@ import { toHex } from '../../src/kernel/bytes.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import type { Value } from '../../src/kernel/codec.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import type { RoundCommitMessage } from '../../src/protocols/round-commit/messages.ts';
+import type { RoundCommitMessage } from '../../src/protocols/learning/round-commit/messages.ts';
 import type { Network } from './actions.ts';
 import { Echoes } from './echoes.ts';
 import { outdatedIn, steppedBackTo, withPlainNumber, withPlainNumbers } from './frame-numbers.ts';

@@ -9,7 +9,7 @@ import type { Renaming, Symmetry } from '../../src/checker/model.ts';
 import { compareNodeIds } from '../../src/kernel/ids.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import type { Value, ValueMap } from '../../src/kernel/codec.ts';
-import type { RoundCommitMessage } from '../../src/protocols/round-commit/messages.ts';
+import type { RoundCommitMessage } from '../../src/protocols/learning/round-commit/messages.ts';
 import { ValueRenaming } from '../../src/checker/actors/renamed-values.ts';
 import type { Committee, State } from './committee.ts';
 import { PairTable } from './numbering.ts';

@@ -2,7 +2,7 @@
  * One member of a committee with its disk, as a plain value: the seat that it takes.
  *
  * A seat is given an input and becomes the next seat; what it sends and records comes back beside it.
- * Everything that is decided here is decided by protocols/round-commit; this file only plays disk and
+ * Everything that is decided here is decided by protocols/learning/round-commit; this file only plays disk and
  * application around it. The application is as simple as may be: models are recomputed at once and
  * always found right.
  */
@@ -12,14 +12,14 @@ import type { NodeId } from '../../src/kernel/ids.ts';
 import { isVoteKey, newestVote } from '../../src/protocols/raft/disk-records.ts';
 import type { VoteRecord } from '../../src/protocols/raft/disk-records.ts';
 import { standForElection } from '../../src/protocols/raft/elections.ts';
-import type { LogCommand, RoundCommitMessage } from '../../src/protocols/round-commit/messages.ts';
+import type { LogCommand, RoundCommitMessage } from '../../src/protocols/learning/round-commit/messages.ts';
 import type { RaftCommand } from '../../src/protocols/raft/member.ts';
-import type { Outcome, RoundCommitState } from '../../src/protocols/round-commit/committee.ts';
-import type { CommitteeOptions } from '../../src/protocols/round-commit/options.ts';
+import type { Outcome, RoundCommitState } from '../../src/protocols/learning/round-commit/committee.ts';
+import type { CommitteeOptions } from '../../src/protocols/learning/round-commit/options.ts';
 import {
   askStandings, firstMember, giveUpLead, heartbeatDue, propose, receive, restoreMember, saveAgain, takeSaved, takeSaveFailed, toVerify,
   turnOf, verify,
-} from '../../src/protocols/round-commit/committee.ts';
+} from '../../src/protocols/learning/round-commit/committee.ts';
 
 export interface Seat {
   readonly state: RoundCommitState;

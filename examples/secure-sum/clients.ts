@@ -15,13 +15,13 @@ import { makeNodeId } from '../../src/kernel/ids.ts';
 import type { VaultCall } from '../../src/kernel/vault.ts';
 import {
   contextOf, digestOfSum, sealedShareBytes, survivorsStatement, writeSurvivors, writeTable,
-} from '../../src/protocols/secure-sum/bodies.ts';
-import { answerRequest, maskVector } from '../../src/protocols/secure-sum/client.ts';
-import type { ClientAnswer } from '../../src/protocols/secure-sum/client.ts';
-import type { SumStep } from '../../src/protocols/secure-sum/messages.ts';
-import type { SecureSumOptions } from '../../src/protocols/secure-sum/options.ts';
-import { groupsOf, holdersOf } from '../../src/protocols/secure-sum/rules.ts';
-import type { Group, Sum } from '../../src/protocols/secure-sum/rules.ts';
+} from '../../src/protocols/learning/secure-sum/bodies.ts';
+import { answerRequest, maskVector } from '../../src/protocols/learning/secure-sum/client.ts';
+import type { ClientAnswer } from '../../src/protocols/learning/secure-sum/client.ts';
+import type { SumStep } from '../../src/protocols/learning/secure-sum/messages.ts';
+import type { SecureSumOptions } from '../../src/protocols/learning/secure-sum/options.ts';
+import { groupsOf, holdersOf } from '../../src/protocols/learning/secure-sum/rules.ts';
+import type { Group, Sum } from '../../src/protocols/learning/secure-sum/rules.ts';
 
 /** Seats, as the bits of a number. */
 export type Seats = number;

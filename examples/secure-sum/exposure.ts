@@ -1,5 +1,5 @@
 /** What the server can compute from the shares of all clients together. */
-import { holdersOf } from '../../src/protocols/secure-sum/rules.ts';
+import { holdersOf } from '../../src/protocols/learning/secure-sum/rules.ts';
 import { seatsIn } from './clients.ts';
 import type { Client, Clients, Given, Seats, Setting } from './clients.ts';
 

@@ -1,6 +1,6 @@
 /** Every ballot of a few views as one bit, so that a set of votes or of certificates is one number. */
-import { isSameBallot, nullifyBallot } from '../../src/protocols/simplex/votes.ts';
-import type { Ballot } from '../../src/protocols/simplex/votes.ts';
+import { isSameBallot, nullifyBallot } from '../../src/protocols/chain/simplex/votes.ts';
+import type { Ballot } from '../../src/protocols/chain/simplex/votes.ts';
 
 /** The ballots of three views take 27 bits. */
 export const viewsMax = 3;

@@ -1,6 +1,6 @@
 /** What must hold of the certificates that can be made, and what must be possible. */
 import type { ModelProperty } from '../../src/checker/model.ts';
-import type { Ballot, VoteKind } from '../../src/protocols/simplex/votes.ts';
+import type { Ballot, VoteKind } from '../../src/protocols/chain/simplex/votes.ts';
 import { ballotsIn, ballotWords } from './ballots.ts';
 
 type Certificates = Readonly<Record<VoteKind, readonly Ballot[]>>;

@@ -1,10 +1,10 @@
-/** An honest validator of the model: the rules of src/protocols/simplex/rules.ts, with one planted bug or none. */
+/** An honest validator of the model: the rules of src/protocols/chain/simplex/rules.ts, with one planted bug or none. */
 import {
   firstVoter, mayNotarize, onCertificate, onProposal, onTimeout, parentToExtend, roundOf, safeParent, withOwnVote,
-} from '../../src/protocols/simplex/rules.ts';
-import type { Turn, Voter } from '../../src/protocols/simplex/rules.ts';
-import { nullifyBallot } from '../../src/protocols/simplex/votes.ts';
-import type { Ballot } from '../../src/protocols/simplex/votes.ts';
+} from '../../src/protocols/chain/simplex/rules.ts';
+import type { Turn, Voter } from '../../src/protocols/chain/simplex/rules.ts';
+import { nullifyBallot } from '../../src/protocols/chain/simplex/votes.ts';
+import type { Ballot } from '../../src/protocols/chain/simplex/votes.ts';
 import { ballots, ballotsIn, ballotWords, blockWords, has, indexOf } from './ballots.ts';
 
 export const plants = [

@@ -1,4 +1,4 @@
-/** The page's client of the endpoint (src/inference/endpoint.ts). */
+/** The page's client of the endpoint (src/apps/inference/endpoint.ts). */
 
 export interface ModelCard {
   readonly id: string;

@@ -3,7 +3,7 @@
  * of its count, so that one event among thousands is still visible.
  */
 import { lowerBound } from '../trace/trace-window.ts';
-import type { EventColumns } from '../../src/server/explorer/event-columns.ts';
+import type { EventColumns } from '../../src/explorer/event-columns.ts';
 import type { TimeView } from './time-scale.ts';
 
 /** Counts by node, then by column: entry `node * columns + column`. */

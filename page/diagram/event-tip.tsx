@@ -1,7 +1,7 @@
 /** The tooltip of the event under the pointer. */
 import type { ReadonlySignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { eventSources } from '../../src/server/explorer/event-columns.ts';
+import { eventSources } from '../../src/explorer/event-columns.ts';
 import { isMessage, none } from '../trace/trace-window.ts';
 import { xOf, yOf } from './scene.ts';
 import type { Scene } from './scene.ts';

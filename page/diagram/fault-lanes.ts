@@ -1,5 +1,5 @@
 /** Assigns faults to lanes above the diagram, so that simultaneous faults do not overlap. */
-import type { FaultBand } from '../../src/server/explorer/api.ts';
+import type { FaultBand } from '../../src/explorer/api.ts';
 
 export const laneHeight = 17;
 const lanesMax = 4;

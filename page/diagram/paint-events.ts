@@ -4,7 +4,7 @@
  * They are chosen by index, so the choice is stable while the view moves.
  */
 import type { ColourName } from '../../src/report/theme.ts';
-import { eventSources } from '../../src/server/explorer/event-columns.ts';
+import { eventSources } from '../../src/explorer/event-columns.ts';
 import { forEachMessage, lowerBound } from '../trace/trace-window.ts';
 import { countEvents, strengthOf } from './density.ts';
 import { xOf, yOf } from './scene.ts';

@@ -1,5 +1,5 @@
 /** Paints the lifelines of nodes, how each ended, and the faults that affected them. */
-import type { RunNode } from '../../src/server/explorer/api.ts';
+import type { RunNode } from '../../src/explorer/api.ts';
 import { xOf, yOf } from './scene.ts';
 import type { Scene } from './scene.ts';
 

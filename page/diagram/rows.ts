@@ -1,5 +1,5 @@
 /** Lays out one row per node, grouped by role with a gap between roles. */
-import type { RunNode } from '../../src/server/explorer/api.ts';
+import type { RunNode } from '../../src/explorer/api.ts';
 
 export interface Rows {
   /** Indexes of the nodes that have a line, from top to bottom. */

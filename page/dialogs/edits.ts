@@ -1,5 +1,5 @@
 /** Converts the fields of the branch dialog into a request. */
-import type { BranchRequest, Edit } from '../../src/server/explorer/api.ts';
+import type { BranchRequest, Edit } from '../../src/explorer/api.ts';
 import { isMessage, placeOf } from '../trace/trace-window.ts';
 import type { TraceWindow } from '../trace/trace-window.ts';
 

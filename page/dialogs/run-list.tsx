@@ -1,7 +1,7 @@
 /** The runs of the folder as a table, to filter, open and compare. */
 import { useState } from 'preact/hooks';
 import type { JSX } from 'preact';
-import type { RunEntry, RunList } from '../../src/server/explorer/api.ts';
+import type { RunEntry, RunList } from '../../src/explorer/api.ts';
 import { durationWords } from '../diagram/time-scale.ts';
 import { Verdict } from '../parts/verdict.tsx';
 

@@ -1,7 +1,7 @@
 /** The scenarios, runs and hunts of the folder. */
 import { useEffect, useState } from 'preact/hooks';
 import type { JSX } from 'preact';
-import type { Hunt, RunList, ScenarioEntry, World } from '../../src/server/explorer/api.ts';
+import type { Hunt, RunList, ScenarioEntry, World } from '../../src/explorer/api.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { HuntFailures, huntStatus, huntTitle } from '../parts/hunt-view.tsx';
 import type { Explorer } from '../state/explorer.ts';

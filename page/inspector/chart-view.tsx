@@ -1,6 +1,6 @@
 /** A role's statechart as nested boxes (Harel 1987). Active states are highlighted, and those just exited are outlined. */
 import type { JSX } from 'preact';
-import type { Chart, NodeState } from '../../src/server/explorer/api.ts';
+import type { Chart, NodeState } from '../../src/explorer/api.ts';
 
 type State = Chart['states'][number];
 type Transition = Chart['transitions'][number];

@@ -1,6 +1,6 @@
 /** The details of an event: findings, input, commands and change of state. */
 import type { JSX } from 'preact';
-import { eventSources } from '../../src/server/explorer/event-columns.ts';
+import { eventSources } from '../../src/explorer/event-columns.ts';
 import { durationWords, momentWords } from '../diagram/time-scale.ts';
 import type { EventOnPage } from '../state/event-on-page.ts';
 import type { Explorer, Selected } from '../state/explorer.ts';

@@ -1,6 +1,6 @@
 /** A finding: the promise, how it was broken, and the facts that show it, each a link to its event. */
 import type { JSX } from 'preact';
-import type { RunFinding } from '../../src/server/explorer/api.ts';
+import type { RunFinding } from '../../src/explorer/api.ts';
 import { momentWords } from '../diagram/time-scale.ts';
 import { verdictTone } from '../parts/verdict.tsx';
 import type { Explorer } from '../state/explorer.ts';

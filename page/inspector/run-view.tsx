@@ -1,6 +1,6 @@
 /** The summary of a run, shown while no event is selected: description, findings and injected faults. */
 import type { JSX } from 'preact';
-import type { RunSummary } from '../../src/server/explorer/api.ts';
+import type { RunSummary } from '../../src/explorer/api.ts';
 import { durationWords, momentWords } from '../diagram/time-scale.ts';
 import type { Explorer } from '../state/explorer.ts';
 import type { RunOnPage } from '../state/run-on-page.ts';

@@ -1,6 +1,6 @@
 /** A node's state before and after a step. Changes are expanded; the full state is collapsed below them. */
 import type { JSX } from 'preact';
-import type { NodeState } from '../../src/server/explorer/api.ts';
+import type { NodeState } from '../../src/explorer/api.ts';
 import { compareValues, countChanges } from './differences.ts';
 import type { Change } from './differences.ts';
 import { ValueTree } from './value-tree.tsx';

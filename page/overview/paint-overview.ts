@@ -1,5 +1,5 @@
 /** Paints the strip of the overview. */
-import type { RunSummary } from '../../src/server/explorer/api.ts';
+import type { RunSummary } from '../../src/explorer/api.ts';
 import type { TimeView } from '../diagram/time-scale.ts';
 import { colour } from '../state/theme.ts';
 

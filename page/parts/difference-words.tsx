@@ -1,7 +1,7 @@
 /** Compares two runs: verdicts, figures, measures, and the first difference of their traces. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { RunSummary } from '../../src/server/explorer/api.ts';
+import type { RunSummary } from '../../src/explorer/api.ts';
 import { durationWords, momentWords } from '../diagram/time-scale.ts';
 import type { Explorer } from '../state/explorer.ts';
 import type { RunOnPage } from '../state/run-on-page.ts';

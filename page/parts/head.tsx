@@ -1,7 +1,7 @@
 /** The header: the open run, its verdict, and navigation. */
 import { useRef } from 'preact/hooks';
 import type { JSX } from 'preact';
-import type { OfferedView } from '../../src/server/explorer/view-api.ts';
+import type { OfferedView } from '../../src/explorer/view-api.ts';
 import type { Tab } from '../state/address.ts';
 import type { Explorer } from '../state/explorer.ts';
 import type { Jobs } from '../state/jobs.ts';

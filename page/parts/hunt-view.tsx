@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { counted } from '../../src/kernel/plain-words.ts';
 import { withTimerNames } from '../../src/kernel/timer-names.ts';
-import type { Hunt } from '../../src/server/explorer/api.ts';
+import type { Hunt } from '../../src/explorer/api.ts';
 import { isRunning } from '../state/hunts.ts';
 import type { Hunts } from '../state/hunts.ts';
 import type { Jobs } from '../state/jobs.ts';

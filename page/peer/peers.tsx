@@ -1,8 +1,8 @@
 /** Invitations, requests of strangers, and the list of peers. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { shortName } from '../../src/peer/views.ts';
-import type { PeerList } from '../../src/peer/views.ts';
+import { shortName } from '../../src/apps/peers/views.ts';
+import type { PeerList } from '../../src/apps/peers/views.ts';
 import { Field, Panel, useAction } from './controls.tsx';
 import { call, selectedChat } from './state.ts';
 import type { View } from './state.ts';

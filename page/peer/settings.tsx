@@ -1,6 +1,6 @@
 /** The switches for encryption and proxy. They show the node's state, and move only when the node has changed it. */
 import type { JSX } from 'preact';
-import { handshakeWords, modeWords } from '../../src/peer/views.ts';
+import { handshakeWords, modeWords } from '../../src/apps/peers/views.ts';
 import { Field, Panel, useAction } from './controls.tsx';
 import { call } from './state.ts';
 import type { View } from './state.ts';

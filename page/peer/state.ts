@@ -1,8 +1,8 @@
 /** The page's copy of the node's state, and its calls to the node. */
 import { signal } from '@preact/signals';
-import { pathOf } from '../../src/peer/routes.ts';
-import type { Call } from '../../src/peer/routes.ts';
-import type { Encryption, History, NodeStatus, PeerList, ProxyState, Training, Work } from '../../src/peer/views.ts';
+import { pathOf } from '../../src/apps/peers/routes.ts';
+import type { Call } from '../../src/apps/peers/routes.ts';
+import type { Encryption, History, NodeStatus, PeerList, ProxyState, Training, Work } from '../../src/apps/peers/views.ts';
 
 export interface View {
   readonly node: NodeStatus;

@@ -2,8 +2,8 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { capitalized, counted, grouped } from '../../src/kernel/plain-words.ts';
-import { shortName } from '../../src/peer/views.ts';
-import type { Distribution, Training } from '../../src/peer/views.ts';
+import { shortName } from '../../src/apps/peers/views.ts';
+import type { Distribution, Training } from '../../src/apps/peers/views.ts';
 import { Field, Panel, useAction } from './controls.tsx';
 import { base64Of, download } from './files.ts';
 import { call } from './state.ts';

@@ -1,6 +1,6 @@
 /** Messages between the page and its simulator worker: numbered requests and their responses. */
 import type { BrowserProgress } from '../../src/browser/messages.ts';
-import type { BranchRequest } from '../../src/server/explorer/api.ts';
+import type { BranchRequest } from '../../src/explorer/api.ts';
 
 /** What the page needs to reproduce a run exactly. */
 export interface KnownRun {
@@ -18,7 +18,7 @@ export type Wanted =
   | { readonly kind: 'repeat'; readonly text: string; readonly accelerator: 'webgpu' | undefined }
   /** Answered with the name of the branch, for later requests. */
   | { readonly kind: 'branch'; readonly of: KnownRun; readonly request: BranchRequest }
-  /** A request about a locally simulated run: a path of src/server/explorer/api.ts. */
+  /** A request about a locally simulated run: a path of src/explorer/api.ts. */
   | { readonly kind: 'ask'; readonly path: string };
 
 export type ToWorker = { readonly id: number } & (Wanted | { readonly kind: 'cancel' });

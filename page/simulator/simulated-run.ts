@@ -4,8 +4,8 @@ import { ed25519Pure } from '../../src/crypto/ed25519.ts';
 import type { withoutFiles } from '../../src/browser/simulation.ts';
 import type { RunInMemory } from '../../src/run/run-in-memory.ts';
 import { simulatedCast } from '../../src/run/simulated-cast.ts';
-import { ShownRun } from '../../src/server/explorer/shown-run.ts';
-import type { ScenarioWithRoles } from '../../src/server/explorer/shown-run.ts';
+import { ShownRun } from '../../src/explorer/shown-run.ts';
+import type { ScenarioWithRoles } from '../../src/explorer/shown-run.ts';
 
 export function simulatedRun(recorded: RunInMemory, scenarioText: string, roled: ScenarioWithRoles, data: typeof withoutFiles): ShownRun {
   const contents = {

@@ -1,7 +1,7 @@
 /// <reference types="vite/client" />
 /** The client of the simulator worker, which starts at the first request and is reused. */
 import type { SimulationEnd } from '../../src/browser/messages.ts';
-import type { BranchRequest } from '../../src/server/explorer/api.ts';
+import type { BranchRequest } from '../../src/explorer/api.ts';
 import type { FromWorker, KnownRun, SimulationProgress, ToWorker, Wanted } from './messages.ts';
 
 interface Asking {

@@ -1,10 +1,10 @@
 /**
- * The client of the server's API (src/server/explorer/api.ts). Server and page ship together, so responses are not validated.
+ * The client of the server's API (src/explorer/api.ts). Server and page ship together, so responses are not validated.
  * Every request sends the token from the page's URL.
  */
 import type {
   BranchRequest, Hunt, HuntList, HuntRequest, Job, LiveMessage, RunList, ScenarioList, Session, StartRequest,
-} from '../../src/server/explorer/api.ts';
+} from '../../src/explorer/api.ts';
 import { RunSource, runPath } from './run-source.ts';
 import type { ApiTransport } from './run-source.ts';
 

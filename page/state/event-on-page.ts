@@ -3,7 +3,7 @@
  * flicker. Obsolete requests are aborted.
  */
 import { effect, signal, untracked } from '@preact/signals';
-import type { Chart, EventDetail } from '../../src/server/explorer/api.ts';
+import type { Chart, EventDetail } from '../../src/explorer/api.ts';
 import { revealing } from '../diagram/time-scale.ts';
 import type { Explorer, Selected } from './explorer.ts';
 import type { RunSource } from './run-source.ts';

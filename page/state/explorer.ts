@@ -4,7 +4,7 @@
  */
 import { batch, computed, signal } from '@preact/signals';
 import type { ColourName } from '../../src/report/theme.ts';
-import type { Difference, RunSummary } from '../../src/server/explorer/api.ts';
+import type { Difference, RunSummary } from '../../src/explorer/api.ts';
 import { clampView, panView, revealing, zoomView } from '../diagram/time-scale.ts';
 import type { TimeView } from '../diagram/time-scale.ts';
 import type { PageSimulator } from '../simulator/simulator.ts';

@@ -1,6 +1,6 @@
 /** The hunt that the page shows. Its results are polled while it runs. */
 import { signal } from '@preact/signals';
-import type { Hunt, HuntRequest } from '../../src/server/explorer/api.ts';
+import type { Hunt, HuntRequest } from '../../src/explorer/api.ts';
 import type { Explorer } from './explorer.ts';
 
 const pollMs = 400;

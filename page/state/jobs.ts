@@ -3,7 +3,7 @@
  * events, a branch beside its original when it ends.
  */
 import { batch, computed, signal } from '@preact/signals';
-import type { BranchRequest, Job, LiveMessage, StartRequest } from '../../src/server/explorer/api.ts';
+import type { BranchRequest, Job, LiveMessage, StartRequest } from '../../src/explorer/api.ts';
 import type { Explorer } from './explorer.ts';
 
 type Observation = Extract<LiveMessage, { type: 'observations' }>['observations'][number];

@@ -3,8 +3,8 @@
  * that compared runs agree.
  */
 import type { ColourName } from '../../src/report/theme.ts';
-import { eventSources } from '../../src/server/explorer/event-columns.ts';
-import type { EventColumns } from '../../src/server/explorer/event-columns.ts';
+import { eventSources } from '../../src/explorer/event-columns.ts';
+import type { EventColumns } from '../../src/explorer/event-columns.ts';
 
 const palette: readonly ColourName[] = ['series-1', 'series-2', 'series-3', 'series-4', 'series-5', 'series-6', 'series-7'];
 const message = eventSources.indexOf('message');

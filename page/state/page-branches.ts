@@ -2,7 +2,7 @@
  * Branches that run in the page's own simulator. What they need from the server is fetched when the branch dialog opens. They
  * are shown beside their original, and are lost when the page closes.
  */
-import type { BranchRequest, Job } from '../../src/server/explorer/api.ts';
+import type { BranchRequest, Job } from '../../src/explorer/api.ts';
 import type { KnownRun, SimulationProgress } from '../simulator/messages.ts';
 import type { Explorer } from './explorer.ts';
 import type { Jobs } from './jobs.ts';

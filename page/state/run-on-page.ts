@@ -5,9 +5,9 @@
  */
 import { batch, computed, signal } from '@preact/signals';
 import type { ReadonlySignal, Signal } from '@preact/signals';
-import type { RunSummary } from '../../src/server/explorer/api.ts';
-import { densityCountsMax } from '../../src/server/explorer/event-columns.ts';
-import type { Density, EventColumns } from '../../src/server/explorer/event-columns.ts';
+import type { RunSummary } from '../../src/explorer/api.ts';
+import { densityCountsMax } from '../../src/explorer/event-columns.ts';
+import type { Density, EventColumns } from '../../src/explorer/event-columns.ts';
 import type { TimeView } from '../diagram/time-scale.ts';
 import { shownEvents } from '../trace/event-filter.ts';
 import type { EventFilter, ShownEvents } from '../trace/event-filter.ts';

@@ -1,10 +1,10 @@
-/** A source of runs: the server, or the page's simulator. Both implement src/server/explorer/api.ts. */
+/** A source of runs: the server, or the page's simulator. Both implement src/explorer/api.ts. */
 import type {
   Chart, Difference, EventDetail, Found, NextEvent, RunMeasures, RunSummary, ScenarioText,
-} from '../../src/server/explorer/api.ts';
-import { decodeDensity, decodeEvents } from '../../src/server/explorer/event-columns.ts';
-import type { Density, EventColumns } from '../../src/server/explorer/event-columns.ts';
-import type { ShownPage } from '../../src/server/explorer/view-api.ts';
+} from '../../src/explorer/api.ts';
+import { decodeDensity, decodeEvents } from '../../src/explorer/event-columns.ts';
+import type { Density, EventColumns } from '../../src/explorer/event-columns.ts';
+import type { ShownPage } from '../../src/explorer/view-api.ts';
 
 /** Sends a request, given as a path below `/api`, to a source of runs. */
 export interface ApiTransport {

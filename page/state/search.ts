@@ -1,6 +1,6 @@
 /** Searches the contents of events, one page of results at a time. */
 import { signal } from '@preact/signals';
-import type { Found } from '../../src/server/explorer/api.ts';
+import type { Found } from '../../src/explorer/api.ts';
 import type { Explorer } from './explorer.ts';
 import type { RunOnPage } from './run-on-page.ts';
 

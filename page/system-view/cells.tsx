@@ -1,7 +1,7 @@
 /** Cells, tables and their paging in a system's view. */
 import type { JSX } from 'preact';
 import { grouped } from '../../src/kernel/plain-words.ts';
-import type { ShownCell, ShownTable } from '../../src/server/explorer/view-api.ts';
+import type { ShownCell, ShownTable } from '../../src/explorer/view-api.ts';
 
 /** What the links of a view do. */
 export interface Links {

@@ -1,6 +1,6 @@
 /** The graph of a system's view: buttons on a grid, over the lines that lead to their parents. */
 import type { JSX } from 'preact';
-import type { ShownGraph } from '../../src/server/explorer/view-api.ts';
+import type { ShownGraph } from '../../src/explorer/view-api.ts';
 import { PartHead } from './cells.tsx';
 import type { Links } from './cells.tsx';
 

@@ -1,7 +1,7 @@
 /** The replay of a system's view: texts and a map as they were at one moment, and the controls that move it. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { ShownReplay } from '../../src/server/explorer/view-api.ts';
+import type { ShownReplay } from '../../src/explorer/view-api.ts';
 import type { RunOnPage } from '../state/run-on-page.ts';
 import { PartHead, secondsText } from './cells.tsx';
 import type { Links } from './cells.tsx';

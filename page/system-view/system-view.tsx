@@ -1,7 +1,7 @@
 /** A system's own view of the open run, in place of the diagram. The system describes its pages (src/actors/system-view.ts). */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { JSX } from 'preact';
-import type { OfferedView, ShownPage } from '../../src/server/explorer/view-api.ts';
+import type { OfferedView, ShownPage } from '../../src/explorer/view-api.ts';
 import type { Explorer } from '../state/explorer.ts';
 import type { RunOnPage } from '../state/run-on-page.ts';
 import { Cell, secondsText, Table } from './cells.tsx';

@@ -1,6 +1,6 @@
 /** Appends new events to the columns of a growing run. The new events start with the last one already loaded. */
-import { eventColumnsFor } from '../../src/server/explorer/event-columns.ts';
-import type { EventColumns } from '../../src/server/explorer/event-columns.ts';
+import { eventColumnsFor } from '../../src/explorer/event-columns.ts';
+import type { EventColumns } from '../../src/explorer/event-columns.ts';
 
 /** Whether the new events continue the loaded ones; otherwise they belong to another run. */
 export function continues(held: EventColumns, more: EventColumns): boolean {

@@ -3,7 +3,7 @@
  * On each node the past is a prefix of its events and the future a suffix, so a cone is two numbers per node. One backward and
  * one forward pass find them, since causes precede effects. A lost message has no effects.
  */
-import { eventSources } from '../../src/server/explorer/event-columns.ts';
+import { eventSources } from '../../src/explorer/event-columns.ts';
 import { none } from './trace-window.ts';
 import type { TraceWindow } from './trace-window.ts';
 

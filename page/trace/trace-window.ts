@@ -3,8 +3,8 @@
  * the columns; `placeOf` finds it from a sequence number. Times never decrease, so binary search finds a time. An arrow is
  * stored at its arrival, with the time and node of its sending.
  */
-import { eventSources } from '../../src/server/explorer/event-columns.ts';
-import type { EventColumns } from '../../src/server/explorer/event-columns.ts';
+import { eventSources } from '../../src/explorer/event-columns.ts';
+import type { EventColumns } from '../../src/explorer/event-columns.ts';
 
 /** The index that means "no such event". */
 export const none = -1;

@@ -6,7 +6,7 @@
  */
 import type { ReportWriter } from '../run/result.ts';
 import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
-import type { Engine } from './engine.ts';
+import type { Engine } from '../terminal/engine.ts';
 
 const writeReport: ReportWriter = async (folder, registry) => {
   const { writeRunReport } = await import('../report/report-files.ts');

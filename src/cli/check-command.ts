@@ -1,8 +1,8 @@
 /** Declares the verb `check` and its flags; verbs/ has the implementation, which is imported when it is needed. */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
-import type { CheckFlags, Surroundings } from './surroundings.ts';
+import { examples } from '../terminal/examples.ts';
+import type { CheckFlags, Surroundings } from '../terminal/surroundings.ts';
 
 function parseCount(text: string): number {
   const count = Number(text);

@@ -1,9 +1,9 @@
 /** Declares the verb `completion`, which prints scripts for the completion of `orrery` commands in a shell. */
 import { Argument } from 'commander';
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
-import { exitCodes } from './exit-codes.ts';
-import type { Surroundings } from './surroundings.ts';
+import { examples } from '../terminal/examples.ts';
+import { exitCodes } from '../terminal/exit-codes.ts';
+import type { Surroundings } from '../terminal/surroundings.ts';
 
 export function addCompletion(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
   program

@@ -4,8 +4,8 @@
  */
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
-import type { DataFetchFlags, DataShowFlags, Surroundings } from './surroundings.ts';
+import { examples } from '../terminal/examples.ts';
+import type { DataFetchFlags, DataShowFlags, Surroundings } from '../terminal/surroundings.ts';
 
 const partitionOption = (): Option =>
   new Option('--partition <name>', 'how samples are divided among workers')

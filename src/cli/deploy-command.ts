@@ -1,9 +1,10 @@
 /** Declares the verb `deploy` and its flags; verbs/ has the implementation, which is imported when it is needed. */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
-import { CommandRefused } from './command-refused.ts';
-import { examples } from './examples.ts';
-import type { DeployFlags, Surroundings } from './surroundings.ts';
+import { CommandRefused } from '../terminal/command-refused.ts';
+import { examples } from '../terminal/examples.ts';
+import { parseFixedPort } from '../terminal/port-option.ts';
+import type { DeployFlags, Surroundings } from '../terminal/surroundings.ts';
 
 /** Upper limit for the number of pods; a larger one is a mistake. */
 const countMax = 10_000;
@@ -13,13 +14,6 @@ function parseCount(text: string): number {
   const isValid = /^\d+$/u.test(text) && count >= 1 && count <= countMax;
   if (!isValid) throw new InvalidArgumentError(`expected a whole number from 1 to ${countMax}.`);
   return count;
-}
-
-function parsePort(text: string): number {
-  const port = Number(text);
-  const isValid = /^\d{1,5}$/u.test(text) && port >= 1 && port <= 65_535;
-  if (!isValid) throw new InvalidArgumentError('a port is a whole number from 1 to 65535.');
-  return port;
 }
 
 const collect = (value: string, values: readonly string[]): readonly string[] => [...values, value];
@@ -82,14 +76,14 @@ export function addDeploy(program: Command, surroundings: Surroundings, end: (ex
   verb
     .addOption(
       new Option('--control-port <port>', 'compose: host port of the first client; other clients use the next ports')
-        .argParser(parsePort)
+        .argParser(parseFixedPort)
         .default(7_070),
     )
     .option('--storage <quantity>', "kubernetes: the size of one node's volume", '1Gi')
     .addOption(
       new Option('--host <name>', 'systemd: a machine that nodes run on; may be repeated').argParser(collect).default([], 'this one'),
     )
-    .addOption(new Option('--port <port>', 'systemd: the first port of each machine; a node takes two').argParser(parsePort).default(4_001))
+    .addOption(new Option('--port <port>', 'systemd: the first port of each machine; a node takes two').argParser(parseFixedPort).default(4_001))
     .addHelpText('after', examples(
       ['write a Docker Compose project for a live network', 'orrery deploy scenarios/calm.yaml --target compose --out deployment'],
       ['write a Kubernetes Job for a hunt', 'orrery deploy scenarios/churn.yaml --target kubernetes-job --seeds 1..10000 --out job'],

@@ -1,8 +1,8 @@
 /** Declares the verb `export`; verbs/export.ts has the implementation, which is imported when it is needed. */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
-import type { ExportFlags, Surroundings } from './surroundings.ts';
+import { examples } from '../terminal/examples.ts';
+import type { ExportFlags, Surroundings } from '../terminal/surroundings.ts';
 
 const formats = ['perfetto', 'shiviz', 'otel', 'jsonl', 'csv', 'tensorboard'];
 

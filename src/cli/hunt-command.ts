@@ -2,9 +2,9 @@
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
 import { readPercentage } from '../kernel/units.ts';
-import { examples } from './examples.ts';
+import { examples } from '../terminal/examples.ts';
 import { connectOption, queueOption, takeOverOption } from './queue-options.ts';
-import type { HuntFlags, Surroundings } from './surroundings.ts';
+import type { HuntFlags, Surroundings } from '../terminal/surroundings.ts';
 
 /** More processes than any expected machine has processors. */
 const jobsMax = 256;
@@ -90,7 +90,7 @@ export function addHunt(program: Command, surroundings: Surroundings, end: (exit
       ['search a shipped scenario for five minutes', 'orrery hunt committee-chaos --seeds 1..100000 --minutes 5'],
     ))
     .action(async (named: readonly string[], flags: HuntFlags) => {
-      const { onlyScenario, scenarioFile } = await import('./scenario-names.ts');
+      const { onlyScenario, scenarioFile } = await import('../terminal/scenario-names.ts');
       const scenarios = named.length === 0
         ? [await onlyScenario('hunt', surroundings.terminal)]
         : await Promise.all(named.map((name) => scenarioFile(name)));

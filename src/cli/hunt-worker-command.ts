@@ -4,9 +4,9 @@
  */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
+import { examples } from '../terminal/examples.ts';
 import { connectOption, parseDuration, queueOption } from './queue-options.ts';
-import type { HuntWorkerFlags, Surroundings } from './surroundings.ts';
+import type { HuntWorkerFlags, Surroundings } from '../terminal/surroundings.ts';
 
 /** More processes than any expected machine has processors. */
 const jobsMax = 256;

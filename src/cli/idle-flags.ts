@@ -1,6 +1,6 @@
 /** Warns of flags that have no effect beside the other flags and arguments of their command. */
 import type { Command } from 'commander';
-import type { Terminal } from './terminal.ts';
+import type { Terminal } from '../terminal/terminal.ts';
 
 interface Call {
   /** The value, or the default, of a flag such as `--format`. */

@@ -1,11 +1,11 @@
 /** Declares the verb `init` and its flags; verbs/init has the implementation, which is imported when it is needed. */
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
-import type { Surroundings } from './surroundings.ts';
+import { examples } from '../terminal/examples.ts';
+import type { Surroundings } from '../terminal/surroundings.ts';
 import type { InitFlags } from './verbs/init.ts';
 
-/** Folders of `templates`. */
+/** Folders of `assets/templates`. */
 export const templateNames: readonly string[] = ['protocol', 'learning', 'raft'];
 
 /** Declares `orrery init`. */

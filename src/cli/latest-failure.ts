@@ -7,9 +7,9 @@ import type { HuntFailure } from '../report/hunt/latest-failure.ts';
 import { followLink } from '../run/folder/links.ts';
 import { latestPath, runFiles } from '../run/folder/place.ts';
 import { parseVerdictFile } from '../run/folder/verdict-file.ts';
-import { onlyScenario, scenarioFile } from './scenario-names.ts';
-import type { RunFlags } from './surroundings.ts';
-import type { Terminal } from './terminal.ts';
+import { onlyScenario, scenarioFile } from '../terminal/scenario-names.ts';
+import type { RunFlags } from '../terminal/surroundings.ts';
+import type { Terminal } from '../terminal/terminal.ts';
 
 /** The arguments that select a failure. */
 export function failureArguments({ file, seed, set }: HuntFailure): string {

@@ -1,7 +1,7 @@
 /** Declares the verb `list`; verbs/list.ts has the implementation, which is imported when it is needed. */
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
-import type { ListFlags, Surroundings } from './surroundings.ts';
+import { examples } from '../terminal/examples.ts';
+import type { ListFlags, Surroundings } from '../terminal/surroundings.ts';
 
 /** Declares `orrery list`. */
 export function addList(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {

@@ -6,12 +6,12 @@
  */
 import type { Command } from 'commander';
 import { diskErrorWords } from '../platform/system-words.ts';
-import { CommandRefused } from './command-refused.ts';
-import type { Engine } from './engine.ts';
-import { exitCodes } from './exit-codes.ts';
+import { CommandRefused } from '../terminal/command-refused.ts';
+import type { Engine } from '../terminal/engine.ts';
+import { exitCodes } from '../terminal/exit-codes.ts';
 import { createProgram } from './program.ts';
-import { processTerminal } from './terminal.ts';
-import type { Terminal } from './terminal.ts';
+import { processTerminal } from '../terminal/terminal.ts';
+import type { Terminal } from '../terminal/terminal.ts';
 import { endUsage, withoutPasswords } from './usage-end.ts';
 
 /** Runs the verb that the arguments name (without node and script), and gives the exit code. */

@@ -1,8 +1,8 @@
 /** Declares the verb `node` and its flags; verbs/node has the implementation, which is imported when it is needed. */
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
+import { examples } from '../terminal/examples.ts';
 import { addNodeOptions } from './node-options.ts';
-import type { NodeVerbFlags, Surroundings } from './surroundings.ts';
+import type { NodeVerbFlags, Surroundings } from '../terminal/surroundings.ts';
 
 /** Declares `orrery node`. */
 export function addNode(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {

@@ -1,5 +1,5 @@
 /** Lines of progress on standard error: one at once, then at most one a second, and the last one always. */
-import type { Terminal } from './terminal.ts';
+import type { Terminal } from '../terminal/terminal.ts';
 
 /** Minimum time between two lines. */
 const intervalMs = 1_000;

@@ -9,7 +9,8 @@ import { addCheck } from './check-command.ts';
 import { addCompletion } from './completion-command.ts';
 import { addData } from './data-command.ts';
 import { addDeploy } from './deploy-command.ts';
-import { examples } from './examples.ts';
+import { examples } from '../terminal/examples.ts';
+import { parseFixedPort } from '../terminal/port-option.ts';
 import { addExport } from './export-command.ts';
 import { addHunt } from './hunt-command.ts';
 import { addHuntWorker } from './hunt-worker-command.ts';
@@ -28,7 +29,7 @@ import { addUi } from './ui-command.ts';
 import { addVerify } from './verify-command.ts';
 import { version } from './version.ts';
 import { addWhy } from './why-command.ts';
-import type { DoctorFlags, ReplayFlags, RunFlags, Surroundings } from './surroundings.ts';
+import type { DoctorFlags, ReplayFlags, RunFlags, Surroundings } from '../terminal/surroundings.ts';
 
 function parseSeed(text: string): number {
   const seed = Number(text);
@@ -55,13 +56,6 @@ function parseEvent(text: string): number {
   const event = Number(text);
   if (!/^\d{1,15}$/u.test(text)) throw new InvalidArgumentError('expected an event number from a report or trace.');
   return event;
-}
-
-function parsePort(text: string): number {
-  const port = Number(text);
-  const isValid = /^\d{1,5}$/u.test(text) && port >= 1 && port <= 65_535;
-  if (!isValid) throw new InvalidArgumentError('a port is a whole number from 1 to 65535.');
-  return port;
 }
 
 /** Upper limit for the length of a path, to keep it readable. */
@@ -170,7 +164,7 @@ function addReplay(program: Command, surroundings: Surroundings, end: (exitCode:
     .addOption(seedOption())
     .addOption(setOption())
     .addOption(new Option('--break-at <event>', 'wait for a debugger, and stop in it before this event').argParser(parseEvent))
-    .addOption(new Option('--inspect-port <port>', 'debugger port on 127.0.0.1').argParser(parsePort).default(9_229))
+    .addOption(new Option('--inspect-port <port>', 'debugger port on 127.0.0.1').argParser(parseFixedPort).default(9_229))
     .addOption(jsonOption())
     .addOption(quietOption())
     .addHelpText('after', examples(

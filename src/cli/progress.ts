@@ -6,7 +6,7 @@
  */
 import { styleText } from 'node:util';
 import { learningParts } from './progress-words.ts';
-import type { Screen, Terminal } from './terminal.ts';
+import type { Screen, Terminal } from '../terminal/terminal.ts';
 import { abridged, grouped, printable } from '../kernel/plain-words.ts';
 import type { RunProgress } from '../run/result.ts';
 

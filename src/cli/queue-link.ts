@@ -8,9 +8,9 @@
 import { codeId } from '../scenario/identity.ts';
 import { QueueRefused } from '../analysis/queue/address.ts';
 import { QueueLink } from '../analysis/queue/link.ts';
-import { CommandRefused } from './command-refused.ts';
-import type { QueueFlags } from './surroundings.ts';
-import type { Terminal } from './terminal.ts';
+import { CommandRefused } from '../terminal/command-refused.ts';
+import type { QueueFlags } from '../terminal/surroundings.ts';
+import type { Terminal } from '../terminal/terminal.ts';
 
 const variable = 'ORRERY_QUEUE';
 

@@ -1,8 +1,8 @@
 /** Declares the verbs `backup` and `restore`; recovery/ has the implementations, which are imported when they are needed. */
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
-import type { Surroundings } from './surroundings.ts';
+import { examples } from '../terminal/examples.ts';
+import type { Surroundings } from '../terminal/surroundings.ts';
 
 export interface BackupFlags {
   readonly out?: string;

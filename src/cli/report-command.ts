@@ -1,7 +1,7 @@
 /** Declares the verb `report`; verbs/report.ts has the implementation, which is imported when it is needed. */
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
-import type { ReportFlags, Surroundings } from './surroundings.ts';
+import { examples } from '../terminal/examples.ts';
+import type { ReportFlags, Surroundings } from '../terminal/surroundings.ts';
 
 export function addReport(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program

@@ -10,7 +10,7 @@ import type { ExpectationResult, RunResult } from '../run/result.ts';
 import { learningParts } from './progress-words.ts';
 import { verdictStyle } from './styled-lines.ts';
 import type { Style, StyledLine } from './styled-lines.ts';
-import type { RunFlags } from './surroundings.ts';
+import type { RunFlags } from '../terminal/surroundings.ts';
 
 const marks: Readonly<Record<ExpectationResult['status'], readonly [mark: string, style: Style, remark: string]>> = {
   met: ['✓', 'green', ''],

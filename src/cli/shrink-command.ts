@@ -4,8 +4,8 @@
  */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
-import type { ShrinkFlags, Surroundings } from './surroundings.ts';
+import { examples } from '../terminal/examples.ts';
+import type { ShrinkFlags, Surroundings } from '../terminal/surroundings.ts';
 
 /** A week: a longer time for one failure is a mistake. */
 const minutesMax = 10_080;

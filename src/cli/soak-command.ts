@@ -3,8 +3,8 @@ import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
 import type { Micros } from '../kernel/time.ts';
 import { dimensions, readQuantity } from '../kernel/units.ts';
-import { examples } from './examples.ts';
-import type { Surroundings } from './surroundings.ts';
+import { examples } from '../terminal/examples.ts';
+import type { Surroundings } from '../terminal/surroundings.ts';
 
 export interface SoakFlags {
   readonly for?: Micros;

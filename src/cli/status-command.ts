@@ -4,8 +4,8 @@
  */
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
-import type { StatusFlags, Surroundings } from './surroundings.ts';
+import { examples } from '../terminal/examples.ts';
+import type { StatusFlags, Surroundings } from '../terminal/surroundings.ts';
 
 /** Declares `orrery status`. */
 export function addStatus(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {

@@ -1,8 +1,8 @@
 /** Declares the verb `study` and its flags; verbs/study has the implementation, which is imported when it is needed. */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
-import type { StudyFlags, Surroundings } from './surroundings.ts';
+import { examples } from '../terminal/examples.ts';
+import type { StudyFlags, Surroundings } from '../terminal/surroundings.ts';
 
 /** More processes than any expected machine has processors. */
 const jobsMax = 256;

@@ -2,7 +2,7 @@
 import { styleText } from 'node:util';
 import type { VerdictClass } from '../judge/verdict.ts';
 import { printable } from '../kernel/plain-words.ts';
-import type { Terminal } from './terminal.ts';
+import type { Terminal } from '../terminal/terminal.ts';
 
 export type Style = Parameters<typeof styleText>[0];
 

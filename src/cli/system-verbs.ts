@@ -1,18 +1,18 @@
 /** The verbs that belong to a system. The command line works with any other list, the empty one included. */
 import type { Command } from 'commander';
-import { addFingerprint, addLintTransport } from './capture/commands.ts';
-import { addChain } from './chain/commands.ts';
-import { addInfer } from './infer/command.ts';
-import { addManifest } from './infer/manifest-command.ts';
-import { addReady } from './launch/command.ts';
-import { addMarket } from './market/commands.ts';
-import { addChat, addPeer } from './peer/commands.ts';
-import { addPrivacy } from './privacy/commands.ts';
-import { addReceipts } from './receipts/command.ts';
-import { addServe } from './serve/command.ts';
-import type { Surroundings } from './surroundings.ts';
-import { addTunnel } from './tunnel/commands.ts';
-import { addVm } from './vm/commands.ts';
+import { addFingerprint, addLintTransport } from '../apps/tunnels/cli/capture/commands.ts';
+import { addChain } from '../apps/chain/cli/commands.ts';
+import { addInfer } from '../apps/inference/cli/infer/command.ts';
+import { addManifest } from '../apps/inference/cli/infer/manifest-command.ts';
+import { addReady } from '../apps/launch/command.ts';
+import { addMarket } from '../apps/market/cli/market/commands.ts';
+import { addChat, addPeer } from '../apps/peers/cli/commands.ts';
+import { addPrivacy } from '../apps/learning/cli/privacy/commands.ts';
+import { addReceipts } from '../apps/inference/cli/receipts/command.ts';
+import { addServe } from '../apps/inference/cli/serve/command.ts';
+import type { Surroundings } from '../terminal/surroundings.ts';
+import { addTunnel } from '../apps/tunnels/cli/tunnel/commands.ts';
+import { addVm } from '../apps/market/cli/vm/commands.ts';
 
 /** `inFull` is false if the command needs only the verb's name and description. */
 type AddVerb = (program: Command, surroundings: Surroundings, end: (exitCode: number) => void, inFull: boolean) => void;

@@ -1,14 +1,9 @@
 /** Declares the verb `ui` and its flags; verbs/ has the implementation, which is imported when it is needed. */
-import { InvalidArgumentError, Option } from 'commander';
+import { Option } from 'commander';
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
-import type { Surroundings, UiFlags } from './surroundings.ts';
-
-export function parsePort(text: string): number {
-  const isValid = /^\d{1,5}$/u.test(text) && Number(text) <= 65_535;
-  if (!isValid) throw new InvalidArgumentError('expected a port from 0, which means any free one, to 65535.');
-  return Number(text);
-}
+import { examples } from '../terminal/examples.ts';
+import { parsePort } from '../terminal/port-option.ts';
+import type { Surroundings, UiFlags } from '../terminal/surroundings.ts';
 
 const collect = (value: string, values: readonly string[]): readonly string[] => [...values, value];
 

@@ -8,7 +8,7 @@
  */
 import { printableJson, shellWord } from '../kernel/plain-words.ts';
 import { systemVerbs } from './system-verbs.ts';
-import type { Terminal } from './terminal.ts';
+import type { Terminal } from '../terminal/terminal.ts';
 import { invalidVerdict, verdictLine } from './verdict-line.ts';
 
 /** Verbs that print no verdict. */

@@ -1,7 +1,7 @@
 /** Declares `orrery verify`. The implementation is imported when it is needed. */
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
-import type { Surroundings } from './surroundings.ts';
+import { examples } from '../terminal/examples.ts';
+import type { Surroundings } from '../terminal/surroundings.ts';
 import type { VerifyFlags } from './verbs/verify.ts';
 
 export function addVerify(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {

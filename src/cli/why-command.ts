@@ -1,8 +1,8 @@
 /** Declares the verb `why` and its flags; verbs/why has the implementation, which is imported when it is needed. */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
-import { examples } from './examples.ts';
-import type { Surroundings, WhyFlags } from './surroundings.ts';
+import { examples } from '../terminal/examples.ts';
+import type { Surroundings, WhyFlags } from '../terminal/surroundings.ts';
 
 /** An option whose value is a whole number from 1 to `max`. */
 function countOption(flags: string, about: string, max: number, standard?: number): Option {

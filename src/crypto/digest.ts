@@ -1,5 +1,5 @@
 /**
- * SHA-256 for folders that may not import Node's modules: assembly/sha256.ts behind the kernel's port.
+ * SHA-256 for folders that may not import Node's modules: tools/assembly/sha256.ts behind the kernel's port.
  *
  * It serves browsers, and protocols that hash short values. For blobs and traces, Node's entry points pass
  * src/platform/sha256.ts, which is faster on long inputs and gives the same 32 bytes; a test compares the two.
@@ -7,7 +7,7 @@
 import type { Sha256 } from '../kernel/blobs.ts';
 import { sha256Code } from './sha256-code.ts';
 
-/** What assembly/sha256.ts exports. */
+/** What tools/assembly/sha256.ts exports. */
 interface Hasher {
   begin(): void;
   absorb(bytes: number): void;

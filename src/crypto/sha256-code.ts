@@ -1,4 +1,4 @@
-/** WebAssembly of assembly/sha256.ts in base64, written by `npm run assembly`. */
+/** WebAssembly of tools/assembly/sha256.ts in base64, written by `npm run assembly`. */
 export const sha256Code = [
   'AGFzbQEAAAABDQNgAABgAX8AYAJ/fAACDwEDZW52Bm1lbW9yeQIAAQMFBAECAAAHJAQFYmVnaW4AAwZhYnNvcmIAAAZmaW5pc2gAAQZtZW1vcnkCAAwBAgqJCwTjAQID',
   'fwF+A0AgACACSwRAIAJBgBBqIQNBACEBA0AgAUHAAEkEQCABQUBrIAEgA2opAwAiBEIIiEL/gfyH8J/A/wCDIARC/4H8h/CfwP8Ag0IIhoQiBEIQiEL//4OA8P8/gyAE',

@@ -8,9 +8,9 @@
 import { Document } from 'yaml';
 import type { YAMLMap } from 'yaml';
 import type { NodeId } from '../kernel/ids.ts';
-import { keyFileOf, tokenFile } from '../service/key-files.ts';
-import { nodeEnvironment } from '../service/node-environment.ts';
-import { nodeIdsOf } from '../service/roster.ts';
+import { keyFileOf, tokenFile } from '../live/service/key-files.ts';
+import { nodeEnvironment } from '../live/service/node-environment.ts';
+import { nodeIdsOf } from '../live/service/roster.ts';
 import { cacheFolder, dataFolder } from './image.ts';
 import {
   configurationFolder, controlPort, mayDownload, mountedFiles, nodesOf, nodesWith, stopSeconds,

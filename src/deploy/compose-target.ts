@@ -1,7 +1,7 @@
 /** The target `compose` of a deployment: all of its files, as names and texts. The keys are made elsewhere. */
 import { parseNodeId } from '../kernel/ids.ts';
 import { shellWord } from '../kernel/plain-words.ts';
-import { nodeIdsOf } from '../service/roster.ts';
+import { nodeIdsOf } from '../live/service/roster.ts';
 import { composeText, publishedPorts } from './compose-network.ts';
 import type { ComposePlan } from './compose-network.ts';
 import { imageWords } from './image.ts';

@@ -9,7 +9,7 @@ import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { isMap, parseDocument } from 'yaml';
 import { fromHex } from '../kernel/bytes.ts';
-import { rosterText } from '../service/roster.ts';
+import { rosterText } from '../live/service/roster.ts';
 
 export type Content = string | Uint8Array;
 

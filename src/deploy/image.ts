@@ -65,7 +65,7 @@ const onlyOrrery: ImageContents = {
 /** What Orrery's own repository needs to install, and to run. */
 const checkoutPackages = ['build.mjs', 'test/node26/package.json'];
 const checkoutFiles = [
-  'bin/', 'src/', 'models/tiny/', 'operator/', 'reports/charts/', 'schemas/', 'sdk/python/orrery_trainer/',
+  'bin/', 'src/', 'models/tiny/', 'assets/operator/', 'reports/charts/', 'schemas/', 'sdk/python/orrery_trainer/',
 ];
 
 /** These stay out even of a folder that is listed. */

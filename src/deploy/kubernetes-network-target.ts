@@ -7,8 +7,8 @@
 import type { Value } from '../kernel/codec.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { shellWord } from '../kernel/plain-words.ts';
-import { keyFileOf, tokenFile } from '../service/key-files.ts';
-import { nodeIdsOf } from '../service/roster.ts';
+import { keyFileOf, tokenFile } from '../live/service/key-files.ts';
+import { nodeIdsOf } from '../live/service/roster.ts';
 import { imageWords } from './image.ts';
 import {
   controlFolder,

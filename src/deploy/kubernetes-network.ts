@@ -9,7 +9,7 @@
 import type { Value } from '../kernel/codec.ts';
 import { parseNodeId } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { nodeEnvironment } from '../service/node-environment.ts';
+import { nodeEnvironment } from '../live/service/node-environment.ts';
 import { cacheFolder, dataFolder } from './image.ts';
 import { hubSettings } from './kubernetes-job.ts';
 import type { KubernetesFile } from './kubernetes-job.ts';

@@ -7,12 +7,12 @@
  */
 import type { RoleDuties } from '../actors/system.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { addressAt, addressOfPeer } from '../node/node-address.ts';
-import type { NodePlace } from '../node/node-address.ts';
+import { addressAt, addressOfPeer } from '../live/node/node-address.ts';
+import type { NodePlace } from '../live/node/node-address.ts';
 import { yamlText } from '../scenario/yaml-text.ts';
-import { summaryFile } from '../service/data-summary.ts';
-import type { WrittenNodeWords } from '../service/node-words.ts';
-import { nodeIdsOf, rosterText } from '../service/roster.ts';
+import { summaryFile } from '../live/service/data-summary.ts';
+import type { WrittenNodeWords } from '../live/service/node-words.ts';
+import { nodeIdsOf, rosterText } from '../live/service/roster.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { dataFolder, imageFiles } from './image.ts';
 import type { ImageUse } from './image.ts';

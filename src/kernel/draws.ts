@@ -76,7 +76,7 @@ export function buggifyRunOf(dice: Dice): BuggifyRun | undefined {
   return { run, share };
 }
 
-/** Philox of assembly/philox.ts, which leaves its result in the first four words of `memory`. */
+/** Philox of tools/assembly/philox.ts, which leaves its result in the first four words of `memory`. */
 function loadPhilox(memory: WebAssembly.Memory): Philox {
   const module = new WebAssembly.Module(Uint8Array.from(atob(philoxCode), (letter) => letter.charCodeAt(0)));
   return new WebAssembly.Instance(module, { env: { memory } }).exports as unknown as Philox;

@@ -55,3 +55,10 @@ export function compareNodeIds(a: NodeId, b: NodeId): number {
 export function inIdOrder(ids: Iterable<NodeId>): NodeId[] {
   return [...ids].sort(compareNodeIds);
 }
+
+/** A node with the key by which others know it. */
+export interface NodeKey {
+  readonly id: NodeId;
+  /** Its Ed25519 public key, 32 bytes. */
+  readonly publicKey: Uint8Array;
+}

@@ -1,4 +1,4 @@
-/** WebAssembly of assembly/murmur.ts in base64, written by `npm run assembly`. */
+/** WebAssembly of tools/assembly/murmur.ts in base64, written by `npm run assembly`. */
 export const murmurCode = [
   'AGFzbQEAAAABCgJgAn9/AGABfwACDwEDZW52Bm1lbW9yeQIAAAMDAgABBxwDBmFic29yYgABBmZpbmlzaAAABm1lbW9yeQIACvQCAtEBAQJ+QQAgAa0iAkEIKQMAIAAp',
   'AxhC/6aWurKo6/rMAH5CIYlC1aeJipHy3uGHf36FhSIDIAMgAkEAKQMAIAApAxBC1aeJipHy3uGHf35CH4lC/6aWurKo6/rMAH6FhXwiAnwiAyADQiGIhULNmdbq/vrr',

@@ -1,7 +1,7 @@
 /** A fast 128-bit hash. It detects accidental differences and is not cryptographic. */
 import { murmurCode } from './murmur-code.ts';
 
-/** What assembly/murmur.ts exports. */
+/** What tools/assembly/murmur.ts exports. */
 interface Murmur {
   absorb(bytes: number): void;
   finish(at: number, totalBytes: number): void;

@@ -1,4 +1,4 @@
-/** WebAssembly of assembly/philox.ts in base64, written by `npm run assembly`. */
+/** WebAssembly of tools/assembly/philox.ts in base64, written by `npm run assembly`. */
 export const philoxCode = [
   'AGFzbQEAAAABCgFgBn9/f39/fwACDwEDZW52Bm1lbW9yeQIAAAMCAQAHEAIDbWl4AAAGbWVtb3J5AgAKiwEBiAECAX8CfgNAIAZBCkgEQCAArULTvsSSDX4hByACrULX',
   'mvrsDH4iCEIgiKcgAXMgBHMhACAIpyEBIAdCIIinIANzIAVzIQIgB6chAyAEQceMoo4GayEEIAVB+6LhpARrIQUgBkEBaiEGDAELC0EAIAA2AgBBBCABNgIAQQggAjYC',

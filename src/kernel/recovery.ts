@@ -1,5 +1,5 @@
 /**
- * What a role needs done to an old copy of its storage before a node may start from it (docs/recovery.md).
+ * What a role needs done to an old copy of its storage before a node may start from it (docs/operate/recovery.md).
  *
  * A backup lacks what the node promised, signed, spent or deleted after it was taken. The role's rule amends the copy before it becomes
  * the node's storage, so no crash can separate the old state from the mark that it is old. All worlds apply the same rule.

@@ -1,4 +1,4 @@
-/** Scenario options for training data and their partition among workers (docs/data.md). */
+/** Scenario options for training data and their partition among workers (docs/learning/data.md). */
 import * as Schema from 'effect/Schema';
 import { classesMax, sampleSideMax } from '../ml/data/dataset.ts';
 import { datasets } from '../ml/data/datasets.ts';

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { concatBytes, toHex } from '../kernel/bytes.ts';
 import { encode } from '../kernel/codec.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
-import type { Peer } from '../node/transport/transport.ts';
+import type { NodeKey } from '../kernel/ids.ts';
 import { remembered, stampOf } from '../platform/code-cache/store.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { roleFileDigest } from './role-files.ts';
@@ -73,6 +73,6 @@ export function scenarioId(scenario: ResolvedScenario, roleFiles: readonly strin
  * keys of the roster and from what a person wrote into the scenario, its paths left out (`wordsWithoutPaths`), and so
  * outlast an upgrade from node to node: code is not part of them, nor are defaults, which code may change.
  */
-export function networkId(words: ValueMap, seed: number, peers: readonly Pick<Peer, 'id' | 'publicKey'>[]): string {
+export function networkId(words: ValueMap, seed: number, peers: readonly NodeKey[]): string {
   return toHex(sha256Node(encode([words, seed, peers.map(({ id, publicKey }) => [id, publicKey])]))).slice(0, 12);
 }

@@ -147,7 +147,7 @@ async function started(definition: ProgramDefinition, folder: string, request: P
     await stopIdlePrograms();
     const lines = linesOf(output).slice(-12);
     const isSilent = answer.fault.startsWith('ended with code 0');
-    const advice = isSilent ? `. A ${key} must keep running and answer requests: docs/trainers.md shows how` : '';
+    const advice = isSilent ? `. A ${key} must keep running and answer requests: docs/learning/trainers.md shows how` : '';
     throw new StartFailed(`"${command}" ${answer.fault}${advice}`, lines.length > 1 ? lines : []);
   }
   const { files: named } = answer.head;

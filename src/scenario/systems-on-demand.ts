@@ -47,6 +47,6 @@ export const systemsOnDemand: readonly UnloadedSystem[] = [
 export async function provenanceOf(role: string): Promise<OpenProvenance | undefined> {
   const isFederated = role === 'aggregator' || role === 'worker';
   if (!isFederated && !['parameter-server', 'async-worker', 'swarm-peer', 'gossip-learner'].includes(role)) return undefined;
-  const { openFederated, openLearner } = await import('../protocols/training/restart.ts');
+  const { openFederated, openLearner } = await import('../protocols/learning/training/restart.ts');
   return isFederated ? openFederated : openLearner;
 }

@@ -2,7 +2,7 @@
  * `orrery/testing`: the module that users' own tests import, with any test runner.
  *
  * This is the only file that re-exports names of several others, because it is a public entry point of the
- * package. Each name is documented where it is defined, and docs/testing.md shows how to use them together.
+ * package. Each name is documented where it is defined, and docs/guides/testing.md shows how to use them together.
  * fast-check is a peer dependency, so that its settings and arbitraries are the user's.
  */
 export { actorHarness, ActorHarness } from './actor-harness.ts';

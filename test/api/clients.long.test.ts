@@ -4,8 +4,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { NodeClient } from '../../src/client/node-client.ts';
-import { readControlAddresses } from '../../src/service/control-addresses.ts';
+import { NodeClient } from '../../src/live/client/node-client.ts';
+import { readControlAddresses } from '../../src/live/service/control-addresses.ts';
 import { launcher } from '../end-to-end/orrery-process.ts';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';
 import { orreryHere } from '../support/orrery-here.ts';
@@ -14,7 +14,7 @@ import { freePorts, freeRange } from '../support/ports.ts';
 import { previousRelease } from '../support/previous-release.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
-import { textIn } from './descriptions.ts';
+import { textIn } from '../../tools/contracts/descriptions.ts';
 import { needsPython, outputOf, runPython } from './python.ts';
 
 const token = 'the-token-of-this-test';
@@ -121,10 +121,10 @@ it('the examples of the manual print what their comments say, and both clients r
   const node = new NodeClient(address);
   const first = await vi.waitFor(() => node.call('chain.block', { height: 1 }), patiently);
 
-  const page = textIn('docs/node-api.md').replaceAll('http://127.0.0.1:4002', address);
+  const page = textIn('docs/operate/node-api.md').replaceAll('http://127.0.0.1:4002', address);
   const exampleIn = (language: string): string => page.split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;
   const promisedBy = (example: string): string => Array.from(example.matchAll(/ {2}(?:\/\/|#) (.*\n)/gu), ([, line]) => line).join('');
-  const entry = pathToFileURL(join(repositoryRoot, 'src', 'client', 'node-client.ts')).href;
+  const entry = pathToFileURL(join(repositoryRoot, 'src', 'live', 'client', 'node-client.ts')).href;
   expect(await runModule(exampleIn('ts').replace('orrery/client', entry))).toBe(promisedBy(exampleIn('ts')));
   expect(await runPython(exampleIn('python'))).toBe(promisedBy(exampleIn('python')));
   const [, body, url] = /^curl --json '(.*)' (\S+)/u.exec(exampleIn('sh'))!;

@@ -6,15 +6,15 @@ import { refusalStatuses } from '../../src/kernel/admission.ts';
 import { fromHex, toHex } from '../../src/kernel/bytes.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
-import { shippedOperations, NodeClient } from '../../src/client/node-client.ts';
-import { describeValues } from '../../src/node/control/json-schemas.ts';
+import { shippedOperations, NodeClient } from '../../src/live/client/node-client.ts';
+import { describeValues } from '../../src/live/node/control/json-schemas.ts';
 import { jsonOf, jsonToValue } from '../../src/platform/json-value.ts';
-import { AmountSchema } from '../../src/protocols/ledger/amounts.ts';
-import { SignatureSchema } from '../../src/protocols/simplex/votes.ts';
-import { breakingChanges } from './breaking-changes.ts';
-import { frozenIn, nodeApiFile, peerApiFile, requestsOf, textIn } from './descriptions.ts';
-import { currentKinds, extendCatalogue, frozenVersions, latestOf } from './event-catalogue.ts';
-import { updatedFiles } from './frozen-files.ts';
+import { AmountSchema } from '../../src/protocols/chain/ledger/amounts.ts';
+import { SignatureSchema } from '../../src/protocols/chain/simplex/votes.ts';
+import { breakingChanges } from '../../tools/contracts/breaking-changes.ts';
+import { frozenIn, nodeApiFile, peerApiFile, requestsOf, textIn } from '../../tools/contracts/descriptions.ts';
+import { currentKinds, extendCatalogue, frozenVersions, latestOf } from '../../tools/contracts/event-catalogue.ts';
+import { updatedFiles } from '../../tools/contracts/frozen-files.ts';
 import { additions, breaks, planted } from './planted-changes.ts';
 
 const frozen = frozenIn(nodeApiFile);
@@ -75,7 +75,7 @@ describe('the description', () => {
     expect(namesOf(operations).sort()).toEqual(Object.keys(shippedOperations).sort());
     expect(namesOf(others).filter((name) => !(name in NodeClient.prototype))).toEqual([]);
     const rows = others.map((one) => `| \`${one.method.toUpperCase()} ${one.path}\` | \`${namesOf([one])[0]}\` | ${one.summary} |`);
-    expect(textIn('docs/node-api.md').split('\n').filter((line) => /^\| `[A-Z]+ \//u.test(line))).toEqual(rows);
+    expect(textIn('docs/operate/node-api.md').split('\n').filter((line) => /^\| `[A-Z]+ \//u.test(line))).toEqual(rows);
   });
 });
 

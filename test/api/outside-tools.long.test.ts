@@ -8,9 +8,9 @@ import { jsonOf } from '../../src/platform/json-value.ts';
 import { verdictOf } from '../support/shipped-scenarios.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
-import { nodeApiFile, peerApiFile } from './descriptions.ts';
-import type { OpenApi } from './descriptions.ts';
-import { frozenVersions } from './event-catalogue.ts';
+import { nodeApiFile, peerApiFile } from '../../tools/contracts/descriptions.ts';
+import type { OpenApi } from '../../tools/contracts/descriptions.ts';
+import { frozenVersions } from '../../tools/contracts/event-catalogue.ts';
 import { additions, breaks, planted } from './planted-changes.ts';
 import { needsPython, outputOf, python } from './python.ts';
 

@@ -1,6 +1,6 @@
 /** Changes of the node's description that a comparison must refuse, and others that it must let pass. */
-import { frozenIn, nodeApiFile } from './descriptions.ts';
-import type { ApiRequest, JsonSchema, OpenApi } from './descriptions.ts';
+import { frozenIn, nodeApiFile } from '../../tools/contracts/descriptions.ts';
+import type { ApiRequest, JsonSchema, OpenApi } from '../../tools/contracts/descriptions.ts';
 
 type Change = (api: OpenApi) => unknown;
 

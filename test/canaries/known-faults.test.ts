@@ -10,7 +10,7 @@ test('thirty faults can be planted, and each has a property of its own', () => {
 });
 
 test('the manual names the property that finds each fault', () => {
-  const rows = readFileSync(new URL('../../docs/known-faults.md', import.meta.url), 'utf8').matchAll(/^\| ([PB]\d+) \|.*\| (.*) \|$/gmu);
+  const rows = readFileSync(new URL('../../docs/guides/known-faults.md', import.meta.url), 'utf8').matchAll(/^\| ([PB]\d+) \|.*\| (.*) \|$/gmu);
   expect(Object.fromEntries(Array.from(rows, ([, name, property]) => [name, property]))).toEqual(knownFaults);
 });
 

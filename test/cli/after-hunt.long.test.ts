@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { Hunt } from '../../src/server/explorer/api.ts';
+import type { Hunt } from '../../src/explorer/api.ts';
 import { writeCountingRole } from '../end-to-end/scenario-files.ts';
 import { ExplorerClient } from '../support/explorer-client.ts';
 import { orreryHere } from '../support/orrery-here.ts';

@@ -173,9 +173,9 @@ describe('orrery check', () => {
   });
 });
 
-describe('docs/checking.md', () => {
+describe('docs/guides/checking.md', () => {
   it('shows a model that can be checked as it stands, and what comes of it', async () => {
-    const shown = /```ts\n(.*?)```/su.exec(readFileSync('docs/checking.md', 'utf8'))![1]!;
+    const shown = /```ts\n(.*?)```/su.exec(readFileSync('docs/guides/checking.md', 'utf8'))![1]!;
     const source = new URL('../../src/checker/model-file.ts', import.meta.url).href;
     const file = join(temporaryFolder(), 'lock.ts');
     writeFileSync(file, shown.replace("'../src/checker/model-file.ts'", JSON.stringify(source)));

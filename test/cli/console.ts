@@ -1,6 +1,6 @@
 /** A command line for tests: what it printed, and an engine that executes nothing. */
 import { main } from '../../src/cli/main.ts';
-import type { Engine } from '../../src/cli/engine.ts';
+import type { Engine } from '../../src/terminal/engine.ts';
 import { invalidVerdict } from '../../src/cli/verdict-line.ts';
 import type { RunOptions, RunResult } from '../../src/run/result.ts';
 import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';

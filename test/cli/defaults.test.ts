@@ -2,9 +2,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { scenarioFile } from '../../src/cli/scenario-names.ts';
+import { scenarioFile } from '../../src/terminal/scenario-names.ts';
 import { verdictStyle, writeStyled } from '../../src/cli/styled-lines.ts';
-import type { Terminal } from '../../src/cli/terminal.ts';
+import type { Terminal } from '../../src/terminal/terminal.ts';
 import { findScenarios, shippedFolder } from '../../src/scenario/find-scenarios.ts';
 import { writeCountingRole } from '../end-to-end/scenario-files.ts';
 import { orreryHere } from '../support/orrery-here.ts';

@@ -11,7 +11,7 @@ import { parse } from 'yaml';
 import { systems } from '../../src/actors/systems.ts';
 import { addHunt } from '../../src/cli/hunt-command.ts';
 import { addHuntWorker } from '../../src/cli/hunt-worker-command.ts';
-import type { Surroundings } from '../../src/cli/surroundings.ts';
+import type { Surroundings } from '../../src/terminal/surroundings.ts';
 import { objectName } from '../../src/deploy/kubernetes-target.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery, RecordingEngine } from './console.ts';

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { createProgram } from '../../src/cli/program.ts';
-import type { Surroundings } from '../../src/cli/surroundings.ts';
+import type { Surroundings } from '../../src/terminal/surroundings.ts';
 import { orrery } from './console.ts';
 
 const newProgram = (): Command => createProgram({} as Surroundings, () => {});
@@ -30,7 +30,7 @@ test.each(commandsOf(newProgram()).map((command) => [pathOf(command)]))('the hel
 });
 
 test('the commands in the manual of runs are valid, and a wrong one would be noticed', () => {
-  const lines = readFileSync(new URL('../../docs/runs.md', import.meta.url), 'utf8').match(/(?<=^npx )orrery [^#\n]+/gmu)!;
+  const lines = readFileSync(new URL('../../docs/guides/runs.md', import.meta.url), 'utf8').match(/(?<=^npx )orrery [^#\n]+/gmu)!;
   for (const line of lines) expect(verbOf(line)).not.toEqual([]);
   expect(() => verbOf('orrery run --wacth')).toThrow('unknown option');
 });

@@ -1,7 +1,7 @@
 /** Flags that have no effect get a warning. */
 import { expect, test } from 'vitest';
 import { createProgram } from '../../src/cli/program.ts';
-import type { Surroundings } from '../../src/cli/surroundings.ts';
+import type { Surroundings } from '../../src/terminal/surroundings.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 

@@ -1,12 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { exitCodes } from '../../src/cli/exit-codes.ts';
+import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import { readingLines } from '../../src/cli/paced-lines.ts';
 import { pasteLine } from '../../src/cli/paste-line.ts';
 import { progressLine, ProgressWriter } from '../../src/cli/progress.ts';
 import { shellWord } from '../../src/kernel/plain-words.ts';
-import type { Terminal } from '../../src/cli/terminal.ts';
+import type { Terminal } from '../../src/terminal/terminal.ts';
 
 const progress = {
   virtualUs: 31_250_000,

@@ -2,8 +2,8 @@
 import { Command } from 'commander';
 import { expect, it } from 'vitest';
 import { addNodeOptions } from '../../src/cli/node-options.ts';
-import { readNodeConfiguration } from '../../src/service/node-configuration.ts';
-import type { NodeFlags } from '../../src/service/node-layers.ts';
+import { readNodeConfiguration } from '../../src/live/service/node-configuration.ts';
+import type { NodeFlags } from '../../src/live/service/node-layers.ts';
 
 it('every flag reaches the configuration under the name of its key', async () => {
   const words = ['--id', 'worker-03', '--scenario', 'calm.yaml', '--roster', 'roster.json', '--log-level', 'debug', '--seed', '7'];

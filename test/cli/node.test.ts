@@ -59,7 +59,7 @@ describe('a node says what is wrong, where, and what to do', () => {
     expect(damaged).toMatch(/records\.sqlite is damaged \(.+\); it stays as it is: restore it from a backup, or move it away/u);
     const newer = await refusalOf((_, own) => {
       const file = join(own, 'records.sqlite');
-      copyFileSync('test/node/storage/records-version-1.sqlite', file);
+      copyFileSync('test/live/node/storage/records-version-1.sqlite', file);
       const database = new DatabaseSync(file);
       database.exec('PRAGMA user_version = 99');
       database.close();

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import xterm from '@xterm/headless';
 import { expect, it } from 'vitest';
 import { ProgressWriter } from '../../src/cli/progress.ts';
-import type { Terminal } from '../../src/cli/terminal.ts';
+import type { Terminal } from '../../src/terminal/terminal.ts';
 import type { RunProgress } from '../../src/run/result.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { engine } from '../../src/cli/built-in-engine.ts';
-import { beginJournal } from '../../src/node/storage/journals.ts';
+import { beginJournal } from '../../src/live/node/storage/journals.ts';
 import { freePort } from '../support/ports.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery } from './console.ts';

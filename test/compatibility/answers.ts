@@ -4,8 +4,8 @@
  * They are read off real answers about the stored project, so that a key counts only where it is given.
  */
 import { engine } from '../../src/cli/built-in-engine.ts';
-import { Explorer } from '../../src/server/explorer/explorer.ts';
-import { Query } from '../../src/server/explorer/query.ts';
+import { Explorer } from '../../src/explorer/explorer.ts';
+import { Query } from '../../src/explorer/query.ts';
 import { keysOfValue } from './keys.ts';
 
 const run = 'forgetting/1';

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { modelFileOf, parametersOfFile } from '../../src/ml/models/model-file.ts';
 import type { Model } from '../../src/ml/models/models.ts';
 import { parameterCount } from '../../src/ml/models/models.ts';
-import { readRoster } from '../../src/service/roster.ts';
+import { readRoster } from '../../src/live/service/roster.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { storedProject } from '../support/stored-project.ts';
 

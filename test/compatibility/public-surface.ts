@@ -10,20 +10,20 @@ import * as Schema from 'effect/Schema';
 import { parseSync } from 'vite';
 import { builtinAdversaries } from '../../src/actors/adversaries/registry.ts';
 import { systems } from '../../src/actors/systems.ts';
-import { exitCodes } from '../../src/cli/exit-codes.ts';
+import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import { createProgram } from '../../src/cli/program.ts';
-import type { Surroundings } from '../../src/cli/surroundings.ts';
-import { nodeKeyNames, variableOf } from '../../src/service/node-keys.ts';
+import type { Surroundings } from '../../src/terminal/surroundings.ts';
+import { nodeKeyNames, variableOf } from '../../src/live/service/node-keys.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import { scenarioJsonSchema } from '../../src/scenario/json-schema.ts';
 import { studyMeasures } from '../../src/analysis/study/measures/registry.ts';
 import { studySchema } from '../../src/analysis/study/words.ts';
-import { controlDescription } from '../../src/node/control/description.ts';
-import { nameOfReference } from '../api/descriptions.ts';
-import type { Body, OpenApi } from '../api/descriptions.ts';
+import { controlDescription } from '../../src/live/node/control/description.ts';
+import { nameOfReference } from '../../tools/contracts/descriptions.ts';
+import type { Body, OpenApi } from '../../tools/contracts/descriptions.ts';
 import { keysOfSchema } from './keys.ts';
 import type { JsonSchema } from './keys.ts';
-import { workOf } from '../../src/service/work.ts';
+import { workOf } from '../../src/live/service/work.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 

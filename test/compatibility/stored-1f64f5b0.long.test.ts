@@ -13,7 +13,7 @@ import type { RunKey } from '../../src/analysis/results/entry.ts';
 import { Ledger } from '../../src/analysis/results/ledger.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import { limits } from '../../src/kernel/limits.ts';
-import { SqliteRecords } from '../../src/node/storage/records.ts';
+import { SqliteRecords } from '../../src/live/node/storage/records.ts';
 import { readHunts } from '../../src/report/hunt/recent.ts';
 import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
 import { actorHarness } from '../../src/testing/actor-harness.ts';

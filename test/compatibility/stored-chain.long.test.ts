@@ -2,8 +2,8 @@
 import { chmodSync, cpSync, globSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { DeployedChain } from '../cli/chain/deployed-chain.ts';
-import { readJson } from '../cli/chain/served-ledger.ts';
+import { DeployedChain } from '../apps/chain/cli/deployed-chain.ts';
+import { readJson } from '../apps/chain/cli/served-ledger.ts';
 
 test('a stored chain goes on from its records, and its wallets, checkpoints, proof and order still work', async () => {
   const network = new DeployedChain();

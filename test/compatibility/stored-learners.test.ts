@@ -4,11 +4,11 @@ import { expect, test } from 'vitest';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import { limits } from '../../src/kernel/limits.ts';
-import { SqliteRecords } from '../../src/node/storage/records.ts';
+import { SqliteRecords } from '../../src/live/node/storage/records.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { resultIn, serverStateIn } from '../../src/protocols/asynchronous/records.ts';
-import { firstLearner, restore } from '../../src/protocols/gossip-averaging/learner.ts';
-import { gossipAveragingSection, gossipOptionsOf } from '../../src/protocols/gossip-averaging/options.ts';
+import { firstLearner, restore } from '../../src/protocols/swarm/gossip-averaging/learner.ts';
+import { gossipAveragingSection, gossipOptionsOf } from '../../src/protocols/swarm/gossip-averaging/options.ts';
 import { decodeSection } from '../support/simulate.ts';
 import { storedProject } from '../support/stored-project.ts';
 

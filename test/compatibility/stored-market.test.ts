@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { decode } from '../../src/kernel/codec.ts';
-import type { Block } from '../../src/protocols/ledger/blocks.ts';
-import { executeBlock } from '../../src/protocols/ledger/execution.ts';
-import { TestChain } from '../protocols/ledger/test-chain.ts';
+import type { Block } from '../../src/protocols/chain/ledger/blocks.ts';
+import { executeBlock } from '../../src/protocols/chain/ledger/execution.ts';
+import { TestChain } from '../protocols/chain/ledger/test-chain.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 
 const folder = join(import.meta.dirname, 'stored', 'market');

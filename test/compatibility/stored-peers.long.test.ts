@@ -2,7 +2,7 @@
 import { chmodSync, cpSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { eventually, livePeer } from '../peer/live-peers.ts';
+import { eventually, livePeer } from '../apps/peers/live-peers.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 function storedPeer(name: string) {

@@ -2,7 +2,7 @@
 import { chmodSync, cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { peek, StoppedWorker } from '../../src/cli/privacy/worker-folder.ts';
+import { peek, StoppedWorker } from '../../src/apps/learning/cli/privacy/worker-folder.ts';
 import { decodeDataset } from '../../src/ml/data/dataset.ts';
 import { openRows } from '../../src/protocols/personal-data/store.ts';
 import { PrivateProject } from '../support/private-project.ts';

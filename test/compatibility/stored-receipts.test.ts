@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { decode } from '../../src/kernel/codec.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
-import { clientStatus, serverStatus } from '../../src/protocols/receipts/operations.ts';
-import { client, Pair, second, server } from '../protocols/receipts/pair.ts';
+import { clientStatus, serverStatus } from '../../src/protocols/inference/receipts/operations.ts';
+import { client, Pair, second, server } from '../protocols/inference/receipts/pair.ts';
 
 test('both read their records, and the stored signatures still verify', () => {
   const pair = new Pair({ keys: {} });

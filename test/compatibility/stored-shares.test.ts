@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import { limits } from '../../src/kernel/limits.ts';
-import { SqliteRecords } from '../../src/node/storage/records.ts';
+import { SqliteRecords } from '../../src/live/node/storage/records.ts';
 import { stateTasks } from '../../src/protocols/swarm/state.ts';
-import { Peers } from '../protocols/shared-checkpoints/peers.ts';
+import { Peers } from '../protocols/swarm/shared-checkpoints/peers.ts';
 import { storedProject } from '../support/stored-project.ts';
 
 test('a newcomer takes the final model from these records', () => {

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { fromHex } from '../../src/kernel/bytes.ts';
 import { appendTag, restoreLog } from '../../src/protocols/mixnet/tag-log.ts';
-import { loadEnd } from '../../src/tunnel/configuration.ts';
+import { loadEnd } from '../../src/apps/tunnels/configuration.ts';
 
 const stored = (end: string) => fileURLToPath(new URL(`stored/tunnel/${end}.yaml`, import.meta.url));
 

@@ -13,10 +13,10 @@ import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
 import { decodeEntryText } from '../../src/analysis/results/entry.ts';
 import type { RunKey } from '../../src/analysis/results/entry.ts';
 import { Ledger } from '../../src/analysis/results/ledger.ts';
-import { readRoster } from '../../src/service/roster.ts';
-import { readJournal } from '../../src/node/storage/journal-reader.ts';
-import { journalPath } from '../../src/node/storage/journals.ts';
-import { openNodeFolder } from '../../src/node/storage/open-node-folder.ts';
+import { readRoster } from '../../src/live/service/roster.ts';
+import { readJournal } from '../../src/live/node/storage/journal-reader.ts';
+import { journalPath } from '../../src/live/node/storage/journals.ts';
+import { openNodeFolder } from '../../src/live/node/storage/open-node-folder.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { storedProject } from '../support/stored-project.ts';
 

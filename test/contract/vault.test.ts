@@ -13,7 +13,7 @@ import type { Value } from '../../src/kernel/codec.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
 import { limits } from '../../src/kernel/limits.ts';
 import { sessionHandle } from '../../src/kernel/vault.ts';
-import { openLiveVault } from '../../src/node/host/node-vault.ts';
+import { openLiveVault } from '../../src/live/node/host/node-vault.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { lowOrderKeys } from '../support/low-order-keys.ts';

@@ -1,6 +1,6 @@
 /** A live node signs frames and what its acts sign with one key. */
 import { expect, it } from 'vitest';
-import { signaturesOf } from '../../src/node/host/node-vault.ts';
+import { signaturesOf } from '../../src/live/node/host/node-vault.ts';
 import { bytesToSign } from '../../src/protocols/signed-frames.ts';
 import { signerOf } from '../support/signatures.ts';
 

@@ -5,7 +5,7 @@ import { signStatement, verifyStatement } from '../../src/crypto/statements.ts';
 import type { Statement } from '../../src/crypto/statements.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { fromBigInt } from '../../src/kernel/integers.ts';
-import { openLiveVault } from '../../src/node/host/node-vault.ts';
+import { openLiveVault } from '../../src/live/node/host/node-vault.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';

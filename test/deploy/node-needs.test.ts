@@ -2,7 +2,7 @@
 import { cpSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { ProgramProcess } from '../../src/platform/programs/program-process.ts';
-import { nodeEnvironment } from '../../src/service/node-environment.ts';
+import { nodeEnvironment } from '../../src/live/service/node-environment.ts';
 import { modelProject } from '../support/model-project.ts';
 import { freeRange } from '../support/ports.ts';
 import { TrainerProject } from '../support/trainer-project.ts';

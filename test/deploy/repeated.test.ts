@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { rosterEntries } from '../../src/deploy/edited-files.ts';
 import { toHex } from '../../src/kernel/bytes.ts';
-import { openNodeFolder } from '../../src/node/storage/open-node-folder.ts';
-import { newKey } from '../../src/service/key-files.ts';
+import { openNodeFolder } from '../../src/live/node/storage/open-node-folder.ts';
+import { newKey } from '../../src/live/service/key-files.ts';
 import { outputOf, programOrSkip } from '../support/outside-programs.ts';
 import { filesUnder, Project } from './project.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
-import { entriesOf } from '../../src/node/storage/merged-journals.ts';
+import { entriesOf } from '../../src/live/node/storage/merged-journals.ts';
 import { writeCountingNode, writeLiveNetwork } from '../support/live-network-folder.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { NodeProcess } from './node-process.ts';

@@ -1,4 +1,4 @@
-/** Whole runs with models of one's own: the layers of docs/models.md, and the file of examples/own-model. */
+/** Whole runs with models of one's own: the layers of docs/learning/models.md, and the file of examples/own-model. */
 import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -10,7 +10,7 @@ import { orrery, verdictIn, verdictLineOf } from './orrery-process.ts';
 import { smallText, writeScenario } from './scenario-files.ts';
 
 const shipped = (path: string): string => readFileSync(join(repositoryRoot, path), 'utf8');
-const documented = [...shipped('docs/models.md').matchAll(/```yaml\n(?<text>[^`]*)\n```/gu)].map((found) => found.groups!['text']!);
+const documented = [...shipped('docs/learning/models.md').matchAll(/```yaml\n(?<text>[^`]*)\n```/gu)].map((found) => found.groups!['text']!);
 const svm = shipped('examples/own-model/linear-svm.ts').replaceAll('../../src', pathToFileURL(join(repositoryRoot, 'src')).href);
 const stored = (folder: string): string => join(folder, 'runs', 'small', '1');
 

@@ -2,8 +2,8 @@
 import { renameSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { expect, it } from 'vitest';
-import { loadSqlite } from '../../src/node/storage/sqlite-module.ts';
-import { command } from '../cli/chain/served-ledger.ts';
+import { loadSqlite } from '../../src/live/node/storage/sqlite-module.ts';
+import { command } from '../apps/chain/cli/served-ledger.ts';
 import { writeLiveNetwork, writeParcelNetwork } from '../support/live-network-folder.ts';
 import { previousRelease } from '../support/previous-release.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { floatsOfBytes } from '../../src/ml/floats.ts';
-import { entriesOf } from '../../src/node/storage/merged-journals.ts';
+import { entriesOf } from '../../src/live/node/storage/merged-journals.ts';
 import { stepsBySpeed } from '../../src/protocols/swarm/rules.ts';
 import { distance } from '../compute/webgpu/agreement.ts';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';

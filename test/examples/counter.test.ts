@@ -1,5 +1,5 @@
 /**
- * The tests of examples/counter, run as their reader would run them, and held against docs/testing.md:
+ * The tests of examples/counter, run as their reader would run them, and held against docs/guides/testing.md:
  * each part that the page shows is a part of the file, letter for letter.
  */
 import { readFileSync } from 'node:fs';
@@ -21,10 +21,10 @@ function shownIn(text: string): ReadonlyMap<string, string> {
   return new Map(blocks.map(([, name, body]) => [name!, body!]));
 }
 
-describe('docs/testing.md', () => {
+describe('docs/guides/testing.md', () => {
   it('shows the parts of examples/counter/counter.test.ts as they stand there', () => {
     const parts = partsOf(read('examples/counter/counter.test.ts'));
     expect([...parts.keys()]).toEqual(['example', 'property', 'model', 'scenario', 'hasty']);
-    expect(Object.fromEntries(shownIn(read('docs/testing.md')))).toEqual(Object.fromEntries(parts));
+    expect(Object.fromEntries(shownIn(read('docs/guides/testing.md')))).toEqual(Object.fromEntries(parts));
   });
 });

@@ -2,12 +2,12 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { expect, it } from 'vitest';
+import { exportOfOrrery } from '../../src/scenario/moved-modules.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
-it.each(['sphinx', 'htx'])('docs/%s.md', (page) => {
+it.each(['systems/mixnet/sphinx', 'systems/tunnels/htx'])('docs/%s.md', (page) => {
   const [, script, said] = /```js\n(.*?); \/\/ ([^\n]*)\n```/su.exec(readFileSync(join(repositoryRoot, 'docs', `${page}.md`), 'utf8'))!;
-  const input = script!.replaceAll(/'orrery\/(.*?)'/gu, `'${pathToFileURL(repositoryRoot).href}/src/$1.ts'`);
+  const input = script!.replaceAll(/(?<=')orrery\/.*?(?=')/gu, (name) => exportOfOrrery(name)!);
   expect(execFileSync(process.execPath, ['--input-type=module'], { input, encoding: 'utf8' }).trim()).toBe(said);
 });

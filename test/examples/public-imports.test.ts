@@ -14,7 +14,7 @@ test('examples and templates import only what the package exports', () => {
     const pattern = file.startsWith('examples') ? /'(?:orrery|(?:\.\.\/)+src)(\/[^']*)?'/gu : /'orrery(\/[^']*)?'/gu;
     return Array.from(read(file).matchAll(pattern), ([, path = '']) => `.${path.replace(/(?:\/index|\/testing)?\.ts$/u, '')}`);
   };
-  const imports = globSync('{examples,templates}/**/*.ts', { cwd: repositoryRoot })
+  const imports = globSync('{examples,assets/templates}/**/*.ts', { cwd: repositoryRoot })
     .flatMap((file) => pathsIn(file).map((path) => ({ file, path })));
   expect(imports).toContainEqual({ file: 'examples/secure-sum/clients.ts', path: './crypto/vault' });
   expect(imports.filter(({ path }) => !isExported(path))).toEqual([]);

@@ -13,7 +13,7 @@ import type { Property } from '../../src/kernel/properties.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import { toYaml } from '../../src/scenario/write.ts';
-import { liveRefusals } from '../../src/service/honoured.ts';
+import { liveRefusals } from '../../src/live/service/honoured.ts';
 import { problemsOf, resolved } from '../scenario/reading.ts';
 import { puppet } from '../support/puppet.ts';
 import { simulated } from '../support/sim-world.ts';

@@ -2,10 +2,10 @@
 import { PassThrough } from 'node:stream';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { ApiError } from '../../src/inference/api-error.ts';
-import { serveEndpoint } from '../../src/inference/endpoint.ts';
+import { ApiError } from '../../src/apps/inference/api-error.ts';
+import { serveEndpoint } from '../../src/apps/inference/endpoint.ts';
 import { openModel } from '../../src/scenario/language-models/open-model.ts';
-import { pageFiles } from '../../src/server/page-files.ts';
+import { pageFiles } from '../../src/explorer/page-files.ts';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { patiently } from '../support/patience.ts';
 

@@ -7,7 +7,7 @@ import { Explorer } from '../../page/state/explorer.ts';
 import { follow } from '../../page/state/following.ts';
 import { eventsHeldMax, RunOnPage } from '../../page/state/run-on-page.ts';
 import { noFilter } from '../../page/trace/event-filter.ts';
-import { densityFor, eventColumnsFor, noCause } from '../../src/server/explorer/event-columns.ts';
+import { densityFor, eventColumnsFor, noCause } from '../../src/explorer/event-columns.ts';
 import { syntheticSummary } from './synthetic-run.ts';
 
 const name = 'synthetic/1.tmp';

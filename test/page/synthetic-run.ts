@@ -3,9 +3,9 @@
  *
  * For tests of what the page computes and draws, where the simulator would only take its time.
  */
-import type { RunSummary } from '../../src/server/explorer/api.ts';
-import { eventColumnsFor, eventSources, noCause } from '../../src/server/explorer/event-columns.ts';
-import type { EventColumns } from '../../src/server/explorer/event-columns.ts';
+import type { RunSummary } from '../../src/explorer/api.ts';
+import { eventColumnsFor, eventSources, noCause } from '../../src/explorer/event-columns.ts';
+import type { EventColumns } from '../../src/explorer/event-columns.ts';
 
 const kinds = ['RoundOpened', 'UpdateSubmitted', 'Heartbeat', 'trained', 'start'] as const;
 const [leaders, workers] = [5, 45];

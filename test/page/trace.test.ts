@@ -6,7 +6,7 @@ import { chainOfCauses, directEffects, lightCone } from '../../page/trace/light-
 import { nearestShown, nextShown } from '../../page/trace/steps.ts';
 import { forEachMessage, isMessage, lowerBound, none, placeOf, traceWindow } from '../../page/trace/trace-window.ts';
 import type { TraceWindow } from '../../page/trace/trace-window.ts';
-import { eventColumnsFor, eventSources, noCause } from '../../src/server/explorer/event-columns.ts';
+import { eventColumnsFor, eventSources, noCause } from '../../src/explorer/event-columns.ts';
 import { syntheticEvents, syntheticSummary } from './synthetic-run.ts';
 
 const nodes = 4;

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { observedRun } from '../../bench/scenario-runs.ts';
+import { observedRun } from '../../tools/bench/scenario-runs.ts';
 import { systems } from '../../src/actors/systems.ts';
 import { readFinishedRun, reportOnFolder } from '../../src/report/report-files.ts';
 import { runReportOf } from '../../src/report/run-report.ts';

@@ -11,7 +11,7 @@ import { firstDifference } from '../../src/judge/first-difference.ts';
 import { TraceWriter } from '../../src/judge/trace.ts';
 import { recordsPerSegment } from '../../src/judge/trace-format.ts';
 import { RunFolder } from '../../src/run/folder.ts';
-import { lockFileName } from '../../src/node/storage/lock.ts';
+import { lockFileName } from '../../src/live/node/storage/lock.ts';
 import { namedRun } from '../../src/run/folder/named-run.ts';
 import { openRunFolder } from '../../src/run/folder/open.ts';
 import { defaultRunPath, latestPath } from '../../src/run/folder/place.ts';

@@ -1,4 +1,4 @@
-/** Runs of the scenario of docs/checkpoints.md, through the command line. */
+/** Runs of the scenario of docs/learning/checkpoints.md, through the command line. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -8,7 +8,7 @@ import { orrery } from '../cli/console.ts';
 import type { Ended } from '../cli/console.ts';
 import { writeScenario } from '../end-to-end/scenario-files.ts';
 
-const page = readFileSync(new URL('../../docs/checkpoints.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/learning/checkpoints.md', import.meta.url), 'utf8');
 export const inTwoParts: string = /```yaml\n([^`]*)```/u.exec(page)![1]!;
 
 /** Runs it with other words under `training`, into the folder `out` under `place`. */

@@ -2,8 +2,8 @@
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { EventDetail, Job } from '../../src/server/explorer/api.ts';
-import { decodeEvents } from '../../src/server/explorer/event-columns.ts';
+import type { EventDetail, Job } from '../../src/explorer/api.ts';
+import { decodeEvents } from '../../src/explorer/event-columns.ts';
 import { ExplorerClient } from '../support/explorer-client.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { filesWith, holdsSecret } from '../support/secret-search.ts';
@@ -76,7 +76,7 @@ test('`why` leads from a sealed message to the answer of the vault', async () =>
 
 test('the example of the manual runs', async () => {
   const { folder, orrery } = project();
-  const page = readFileSync(new URL('../../docs/vault.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/guides/vault.md', import.meta.url), 'utf8');
   for (const [, ending, text] of page.matchAll(/```(\w+)\n(.*?)```/gsu)) writeFileSync(join(folder, `secret.${ending}`), text!);
   expect(await orrery('run secret.yaml --pure --no-report')).toContain('verdict=pass');
 });

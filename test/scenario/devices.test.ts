@@ -1,7 +1,7 @@
 /** The key `devices`: profiles, overrides, its written form and its refusals. */
 import { expect, it } from 'vitest';
 import { toYaml } from '../../src/scenario/write.ts';
-import { liveRefusals } from '../../src/service/honoured.ts';
+import { liveRefusals } from '../../src/live/service/honoured.ts';
 import { scenarioOf } from '../../src/testing/run-scenario.ts';
 
 const text = `name: fleet

@@ -1,4 +1,4 @@
-/** docs/robust-learning.md as a user follows it: rules and attacks in whole runs, a rule from a file, the report of weakened attacks. */
+/** docs/learning/robust-learning.md as a user follows it: rules and attacks in whole runs, a rule from a file, the report of weakened attacks. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -8,7 +8,7 @@ import type { ScenarioRun } from '../../src/testing/run-scenario.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
-const page = readFileSync(new URL('../../docs/robust-learning.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/learning/robust-learning.md', import.meta.url), 'utf8');
 const block = (language: string): string => page.split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;
 
 function run(training: object, attack: object, rule = block('ts')): Promise<ScenarioRun> {

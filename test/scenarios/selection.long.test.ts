@@ -1,4 +1,4 @@
-/** What the scenarios of selection and the example of docs/rounds.md are there to show. */
+/** What the scenarios of selection and the example of docs/systems/learning/rounds.md are there to show. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -17,7 +17,7 @@ it('Oort finishes sooner than a random selection where half of the workers strag
 });
 
 it('the example of the manual selects phones, waits, selects tablets and finishes early', async () => {
-  const manual = readFileSync(new URL('../../docs/rounds.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../docs/systems/learning/rounds.md', import.meta.url), 'utf8');
   const [scenario, traces] = [...manual.matchAll(/```\w+\n(.*?)```/gsu)].map((block) => block[1]!);
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'devices.csv'), traces!);

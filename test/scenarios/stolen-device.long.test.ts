@@ -3,14 +3,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Fault } from '../../src/faults/faults.ts';
-import type * as Ratchets from '../../src/protocols/chat/ratchet.ts';
+import type * as Ratchets from '../../src/protocols/peers/chat/ratchet.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { simulate } from '../support/simulate.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const planted = vi.hoisted(() => ({ keepsOldKeys: false }));
 
-vi.mock('../../src/protocols/chat/ratchet.ts', async (original) => {
+vi.mock('../../src/protocols/peers/chat/ratchet.ts', async (original) => {
   const real = await original<typeof Ratchets>();
   const ratchetEncrypt: typeof real.ratchetEncrypt = (cryptography, before, bound, text) => {
     const { state, message } = real.ratchetEncrypt(cryptography, before, bound, text);

@@ -10,7 +10,7 @@ import { seedKey } from '../../src/kernel/draws.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
 import { radioWords, resolveRadio } from '../../src/scenario/radio.ts';
 import { toYaml } from '../../src/scenario/write.ts';
-import { liveRefusals } from '../../src/service/honoured.ts';
+import { liveRefusals } from '../../src/live/service/honoured.ts';
 import { firstLeg, Grid, nextLeg, positionOn, squaredDistance } from '../../src/simulator/movement.ts';
 import { scenarioOf } from '../../src/testing/run-scenario.ts';
 import { posted, upTo } from '../support/puppet.ts';

@@ -4,16 +4,16 @@ import { act, defineRole, roleSetup, send } from '../../src/actors/define.ts';
 import type { RoleEvent } from '../../src/actors/define.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import { LiveNode } from '../../src/node/host/live-node.ts';
-import type { LiveNodeOptions } from '../../src/node/host/live-node.ts';
-import { unconducted } from '../../src/node/host/orders.ts';
-import { openNodeFolder } from '../../src/node/storage/open-node-folder.ts';
-import type { Peer } from '../../src/node/transport/transport.ts';
+import { LiveNode } from '../../src/live/node/host/live-node.ts';
+import type { LiveNodeOptions } from '../../src/live/node/host/live-node.ts';
+import { unconducted } from '../../src/live/node/host/orders.ts';
+import { openNodeFolder } from '../../src/live/node/storage/open-node-folder.ts';
+import type { Peer } from '../../src/live/node/transport/transport.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { resolveEnvironment } from '../../src/scenario/environment.ts';
-import { wallClock } from '../../src/service/live-network.ts';
+import { wallClock } from '../../src/live/service/live-network.ts';
 
 type Event = RoleEvent<{ kind: 'Asked'; number: number }>;
 

@@ -7,10 +7,10 @@ import { wholeExploration } from '../../src/checker/exploration.ts';
 import { ModelCheck } from '../../src/checker/model-check.ts';
 import { advanceCommit } from '../../src/protocols/raft/commitment.ts';
 import { standForElection, takeStoredVote } from '../../src/protocols/raft/elections.ts';
-import type { HeldEntry, Outcome } from '../../src/protocols/round-commit/committee.ts';
+import type { HeldEntry, Outcome } from '../../src/protocols/learning/round-commit/committee.ts';
 import { entryAt, heldIndex, voteIsStored } from '../../src/protocols/raft/rules.ts';
 import { change, note } from '../../src/protocols/raft/turn.ts';
-import { turnOf } from '../../src/protocols/round-commit/committee.ts';
+import { turnOf } from '../../src/protocols/learning/round-commit/committee.ts';
 import type { Turn } from '../../src/protocols/raft/turn.ts';
 import { committeeOptions, CommitteeWorld } from './committee-world.ts';
 

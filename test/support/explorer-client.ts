@@ -6,10 +6,10 @@ import { join, resolve } from 'node:path';
 import { WebSocket } from 'ws';
 import { systems } from '../../src/actors/systems.ts';
 import { engine } from '../../src/cli/built-in-engine.ts';
-import type { Job, LiveMessage } from '../../src/server/explorer/api.ts';
-import { Explorer } from '../../src/server/explorer/explorer.ts';
-import { serveExplorer } from '../../src/server/explorer/explorer-server.ts';
-import type { ExplorerServer } from '../../src/server/explorer/explorer-server.ts';
+import type { Job, LiveMessage } from '../../src/explorer/api.ts';
+import { Explorer } from '../../src/explorer/explorer.ts';
+import { serveExplorer } from '../../src/explorer/explorer-server.ts';
+import type { ExplorerServer } from '../../src/explorer/explorer-server.ts';
 
 /** The ring of the examples, to be written into a folder of scenarios; it ends after so many tokens and laps. */
 export const ringScenario = (name: string, { tokens = 4, laps = 3 } = {}): string => `

@@ -13,8 +13,8 @@ import type { FloodKind } from '../../src/faults/kinds/flood.ts';
 import type { BlobRef } from '../../src/kernel/blobs.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import type { Message } from '../../src/kernel/contract.ts';
-import { encodeEnvelope } from '../../src/node/transport/envelope.ts';
-import { joinPieces } from '../../src/node/transport/framing.ts';
+import { encodeEnvelope } from '../../src/live/node/transport/envelope.ts';
+import { joinPieces } from '../../src/live/node/transport/framing.ts';
 import { RawPeer } from './raw-peer.ts';
 import { seededRandom } from './seeded-random.ts';
 

@@ -1,4 +1,4 @@
-/** Layer servers, a client and an endpoint as processes on loopback, made by the commands of docs/serving-models.md. */
+/** Layer servers, a client and an endpoint as processes on loopback, made by the commands of docs/systems/inference/serving-models.md. */
 import { execFile, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -11,8 +11,8 @@ import { promisify } from 'node:util';
 import OpenAI from 'openai';
 import { makeNodeId } from '../../src/kernel/ids.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import { ControlClient } from '../../src/client/control-client.ts';
-import { readControlAddresses } from '../../src/service/control-addresses.ts';
+import { ControlClient } from '../../src/live/client/control-client.ts';
+import { readControlAddresses } from '../../src/live/service/control-addresses.ts';
 import { freeRange } from './ports.ts';
 
 const launcher = fileURLToPath(new URL('../../bin/orrery.mjs', import.meta.url));

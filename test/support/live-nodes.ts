@@ -12,9 +12,9 @@ import { seedKey } from '../../src/kernel/draws.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import type { Medium, TransportLimits, TransportOptions } from '../../src/node/transport/options.ts';
-import { startTransport } from '../../src/node/transport/start-transport.ts';
-import type { ArrivedFrame, Peer, Transport } from '../../src/node/transport/transport.ts';
+import type { Medium, TransportLimits, TransportOptions } from '../../src/live/node/transport/options.ts';
+import { startTransport } from '../../src/live/node/transport/start-transport.ts';
+import type { ArrivedFrame, Peer, Transport } from '../../src/live/node/transport/transport.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
 import { freePort } from './ports.ts';
 

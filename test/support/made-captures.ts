@@ -2,10 +2,10 @@
 import { createCipheriv } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
-import { bytesOfHex } from '../../src/capture/loose-bytes.ts';
-import { tcpFlags } from '../../src/capture/packets.ts';
-import type { Endpoint } from '../../src/capture/packets.ts';
-import { initialKeys } from '../../src/capture/quic-initial.ts';
+import { bytesOfHex } from '../../src/apps/tunnels/capture/loose-bytes.ts';
+import { tcpFlags } from '../../src/apps/tunnels/capture/packets.ts';
+import type { Endpoint } from '../../src/apps/tunnels/capture/packets.ts';
+import { initialKeys } from '../../src/apps/tunnels/capture/quic-initial.ts';
 
 export const hex = (text: string): Buffer => Buffer.from(text.replaceAll(' ', ''), 'hex');
 export const uint = (length: number, value: number): Buffer => hex(value.toString(16).padStart(length * 2, '0'));
@@ -16,7 +16,7 @@ export const streamOf = (...chunks: readonly Uint8Array[]): Readable => Readable
 
 /** The first bytes that a real browser sent. */
 export const browserBytes = (file: string): Buffer =>
-  bytesOfHex(readFileSync(new URL(`../capture/hellos/${file}`, import.meta.url), 'utf8'));
+  bytesOfHex(readFileSync(new URL(`../apps/tunnels/capture/hellos/${file}`, import.meta.url), 'utf8'));
 
 export interface HelloFields {
   readonly version?: number;

@@ -1,5 +1,5 @@
 /**
- * A trainer written from docs/trainers.md alone, which never repeats itself. Arguments: the number of weights, and how
+ * A trainer written from docs/learning/trainers.md alone, which never repeats itself. Arguments: the number of weights, and how
  * worker-01 misbehaves in rounds 1, 2 and so on. Each start is noted in starts.txt.
  * With `blind` among them, its second evaluation fails.
  */

@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { signRelease } from '../../release/sign.ts';
+import { signRelease } from '../../tools/release/sign.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 /** Tests that sign are skipped without it. */

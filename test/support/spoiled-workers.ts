@@ -13,7 +13,7 @@ import type { BlobRef } from '../../src/kernel/blobs.ts';
 import type { Message, SendCommand } from '../../src/kernel/contract.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import type { TaskDefinition } from '../../src/kernel/tasks.ts';
-import type { UpdateClaimed, UpdateSubmitted } from '../../src/protocols/training/messages.ts';
+import type { UpdateClaimed, UpdateSubmitted } from '../../src/protocols/learning/training/messages.ts';
 import { altered, withActions } from './altered-actions.ts';
 
 /** What stands in the numbers of a spoiled update, and how many bytes are too many or missing. */

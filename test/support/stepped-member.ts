@@ -6,7 +6,7 @@
 import { present } from '../../src/kernel/assert.ts';
 import type { Message } from '../../src/kernel/contract.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import type { LogCommand, Evidence } from '../../src/protocols/round-commit/messages.ts';
+import type { LogCommand, Evidence } from '../../src/protocols/learning/round-commit/messages.ts';
 import { configurationWith, emptyDisk } from '../actors/learning/configurations.ts';
 import { SteppedAggregator } from './stepped-aggregator.ts';
 import { blobNamed } from './stepped-actor.ts';

@@ -12,7 +12,7 @@ import { makeNodeId } from '../../src/kernel/ids.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { startTransport } from '../../src/node/transport/start-transport.ts';
+import { startTransport } from '../../src/live/node/transport/start-transport.ts';
 
 const [index, address] = [Number(process.argv[2]), process.argv[3]!];
 const ids = [0, 1, 2].map((number) => makeNodeId('peer', number));

@@ -8,7 +8,7 @@ import { expect } from 'vitest';
 import type { Fault, FaultEffect, Selection, Trigger } from '../../src/faults/faults.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import { membersFor } from '../../src/protocols/work-sharing/rules.ts';
+import { membersFor } from '../../src/protocols/learning/work-sharing/rules.ts';
 import { simulate } from './simulate.ts';
 import type { Simulated, Simulation } from './simulate.ts';
 

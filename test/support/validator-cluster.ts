@@ -8,10 +8,10 @@ import type { ValueMap } from '../../src/kernel/codec.ts';
 import type { Message } from '../../src/kernel/contract.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
-import { bytesToSign } from '../../src/protocols/ledger/transactions.ts';
-import type { Action, Transaction } from '../../src/protocols/ledger/transactions.ts';
-import { ballotBytes } from '../../src/protocols/simplex/votes.ts';
-import type { Ballot, Vote } from '../../src/protocols/simplex/votes.ts';
+import { bytesToSign } from '../../src/protocols/chain/ledger/transactions.ts';
+import type { Action, Transaction } from '../../src/protocols/chain/ledger/transactions.ts';
+import { ballotBytes } from '../../src/protocols/chain/simplex/votes.ts';
+import type { Ballot, Vote } from '../../src/protocols/chain/simplex/votes.ts';
 import { actorHarness } from '../../src/testing/actor-harness.ts';
 import type { ActorHarness, HarnessOptions } from '../../src/testing/actor-harness.ts';
 

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import type { ClientOptions } from 'ws';
-import type { TransportEvents } from '../../src/node/transport/transport.ts';
-import type { WebSocketLimits, WebSocketOptions } from '../../src/node/websocket/options.ts';
-import { WebSocketTransport } from '../../src/node/websocket/transport.ts';
+import type { TransportEvents } from '../../src/live/node/transport/transport.ts';
+import type { WebSocketLimits, WebSocketOptions } from '../../src/live/node/websocket/options.ts';
+import { WebSocketTransport } from '../../src/live/node/websocket/transport.ts';
 import { LiveNode } from './live-nodes.ts';
 
 const [never, unlimited] = [3_600_000, { perSecond: 1e9, burst: 1e9 }];

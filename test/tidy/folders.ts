@@ -8,12 +8,12 @@
 /** What decides and computes: no clock, no chance of its own, no machine. */
 const pure = ['src/kernel', 'src/crypto', 'src/ml', 'src/protocols', 'src/actors'];
 const hosts = [...pure, 'src/host', 'src/faults'];
-const worlds = ['src/simulator', 'src/checker', 'src/node'];
-const upToScenario = [...hosts, 'src/platform', ...worlds, 'src/client', 'src/judge', 'src/scenario'];
-const upToRun = [...upToScenario, 'src/compute', 'src/service', 'src/run'];
-const upToAnalysis = [...upToRun, 'src/release', 'src/analysis'];
-const liveSides = ['src/peer', 'src/capture', 'src/tunnel', 'src/inference'];
-const everySource = [...upToAnalysis, ...liveSides, 'src/report', 'src/server', 'src/deploy', 'src/browser', 'src/testing', 'src/cli'];
+const upToScenario = [...hosts, 'src/platform', 'src/simulator', 'src/checker', 'src/judge', 'src/scenario'];
+const live = ['src/live/node', 'src/live/client', 'src/live/service'];
+const upToRun = [...upToScenario, 'src/compute', ...live, 'src/run'];
+const upToAnalysis = [...upToRun, 'src/analysis'];
+const upToTerminal = [...upToAnalysis, 'src/report', 'src/explorer', 'src/deploy', 'src/terminal'];
+const everySource = [...upToTerminal, 'src/browser', 'src/testing', 'src/apps', 'src/cli'];
 
 /** Each folder with the folders that it may import; a folder may always import itself. No import points up in this list. */
 export const folders: ReadonlyMap<string, readonly string[]> = new Map([
@@ -27,44 +27,35 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/platform', hosts],
   ['src/simulator', hosts],
   ['src/checker', hosts],
-  ['src/node', [...hosts, 'src/platform']],
+  ['src/live/node', [...hosts, 'src/platform']],
   // The clients of a live node's control API.
-  ['src/client', [...hosts, 'src/platform', 'src/node']],
+  ['src/live/client', [...hosts, 'src/platform', 'src/live/node']],
   // Only the former places of three modules that models import.
   ['src/worlds', ['src/checker']],
   ['src/judge', ['src/kernel']],
   ['src/scenario', upToScenario],
   ['src/compute', upToScenario],
-  ['src/service', [...upToScenario, 'src/compute']],
-  // The live side of the system `peers`: a node for strangers, and how its owner operates it.
-  ['src/peer', [...upToScenario, 'src/compute', 'src/service']],
-  // Reads captured traffic: files, packets, client hellos and their fingerprints.
-  ['src/capture', ['src/kernel', 'src/crypto', 'src/platform']],
-  // The live side of the system `tunnels`: carriers, and the two ends of a tunnel.
-  ['src/tunnel', [...upToScenario, 'src/compute', 'src/service', 'src/capture']],
-  // Verifies a release against its signed manifest.
-  ['src/release', ['src/kernel', 'src/platform']],
+  ['src/live/service', [...upToScenario, 'src/compute', ...live]],
   ['src/run', upToRun],
   ['src/analysis', upToRun],
   ['src/report', upToAnalysis],
-  ['src/server', [...upToAnalysis, 'src/report']],
-  // The live side of the system `inference`: the endpoint that serves a language model.
-  ['src/inference', [...upToScenario, 'src/service', 'src/server']],
+  ['src/explorer', [...upToAnalysis, 'src/report']],
   ['src/deploy', upToAnalysis],
   ['src/browser', upToAnalysis],
   ['src/testing', upToAnalysis],
-  ['src/cli', [...upToAnalysis, ...liveSides, 'src/report', 'src/server', 'src/deploy']],
-  ['page', ['src/kernel', 'src/judge', 'src/report', 'src/server', 'page/simulator']],
-  ['page/simulator', [...upToAnalysis, 'src/browser', 'src/report', 'src/server']],
+  ['src/terminal', upToTerminal],
+  ['src/apps', upToTerminal],
+  ['src/cli', [...upToTerminal, 'src/apps']],
+  ['page', ['src/kernel', 'src/judge', 'src/report', 'src/explorer', 'page/simulator']],
+  ['page/simulator', [...upToAnalysis, 'src/browser', 'src/report', 'src/explorer']],
   ['page/chat', ['src/kernel', 'page']],
-  ['page/peer', ['src/kernel', 'src/peer', 'page']],
+  ['page/peer', ['src/kernel', 'src/apps', 'page']],
   ['bin', ['src/cli']],
-  ['release', ['src/release', 'src/cli', 'page']],
   ['examples', everySource],
   ['canaries', [...everySource, 'examples']],
-  ['bench', [...everySource, 'page', 'test/support', 'examples']],
-  ['test', [...everySource, 'page', 'test/support', 'bench', 'examples', 'canaries', 'release', 'bin']],
-  ['test/support', [...everySource, 'test', 'release', 'examples']],
+  ['tools', [...everySource, 'page', 'test', 'test/support', 'examples']],
+  ['test', [...everySource, 'page', 'test/support', 'tools', 'examples', 'canaries', 'bin']],
+  ['test/support', [...everySource, 'test', 'tools', 'examples']],
 ]);
 
 /** The folder of a path, or undefined for a file at the root. */
@@ -147,36 +138,36 @@ export const libraryRules: readonly LibraryRule[] = [
   },
   {
     pattern: /^(?:effect|@effect)(?:$|\/)/u,
-    allowedIn: ['src/node/', 'src/cli/', 'src/testing/schema-arbitrary.ts'],
-    instead: "keep Effect's runtime in the outer layer (src/node, src/cli); import `effect/Schema` by its own path",
+    allowedIn: ['src/live/node/', 'src/cli/', 'src/apps/', 'src/testing/schema-arbitrary.ts'],
+    instead: "keep Effect's runtime in the outer layer (src/live/node, src/cli); import `effect/Schema` by its own path",
   },
   { pattern: /^es-module-lexer$/u, allowedIn: ['src/platform/code-cache/translate.ts'], instead: 'read modules there' },
-  { pattern: /^commander$/u, allowedIn: ['src/cli/'], instead: 'parse arguments in src/cli' },
+  { pattern: /^commander$/u, allowedIn: ['src/cli/', 'src/terminal/', 'src/apps/'], instead: 'parse arguments in a verb' },
   {
     pattern: /^yaml$/u,
-    allowedIn: ['src/scenario/', 'src/service/control-addresses.ts', 'src/analysis/shrink/tell.ts', 'src/deploy/', 'src/tunnel/'],
+    allowedIn: ['src/scenario/', 'src/live/service/control-addresses.ts', 'src/analysis/shrink/tell.ts', 'src/deploy/', 'src/apps/tunnels/'],
     instead: 'read scenario files through src/scenario',
   },
   {
     pattern: /^(?:libp2p$|@libp2p\/|@chainsafe\/|@multiformats\/)/u,
-    allowedIn: ['src/node/'],
-    instead: 'go through the ports that src/node fills',
+    allowedIn: ['src/live/node/'],
+    instead: 'go through the ports that src/live/node fills',
   },
   {
     pattern: /^(?:pg|pg-boss|@electric-sql\/pglite)(?:$|\/)/u,
     allowedIn: ['src/analysis/queue/'],
     instead: 'go through src/analysis/queue, which knows the tables and keeps passwords to itself',
   },
-  { pattern: /^ws$/u, allowedIn: ['src/server/', 'src/node/', 'src/tunnel/'], instead: 'go through a transport or a carrier' },
+  { pattern: /^ws$/u, allowedIn: ['src/explorer/', 'src/live/node/', 'src/apps/tunnels/'], instead: 'go through a transport or a carrier' },
   {
     pattern: /^(?:dns-packet|eventsource-parser|impit|selfsigned|@matrixai\/quic)$/u,
-    allowedIn: ['src/tunnel/'],
-    instead: 'go through a carrier of src/tunnel',
+    allowedIn: ['src/apps/tunnels/'],
+    instead: 'go through a carrier of src/apps/tunnels',
   },
   { pattern: /^sodium-native$/u, allowedIn: ['src/platform/sodium.ts'], instead: 'load it there, because it may be absent' },
   { pattern: /^webgpu$/u, allowedIn: ['src/platform/webgpu.ts'], instead: 'load it there, because it may be absent' },
   { pattern: /^undici$/u, allowedIn: ['src/platform/outgoing-http.ts'], instead: 'call `fetchOutside` of src/platform/outgoing-http.ts' },
-  { pattern: /^socks$/u, allowedIn: ['src/node/'], instead: 'dial through src/node/proxy' },
+  { pattern: /^socks$/u, allowedIn: ['src/live/node/'], instead: 'dial through src/live/node/proxy' },
   { pattern: /^vega(?:-lite)?$/u, allowedIn: ['src/report/'], instead: 'draw in src/report' },
   {
     pattern: /^(?:preact|preact-render-to-string|htm)(?:$|\/)/u,

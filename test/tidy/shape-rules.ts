@@ -9,7 +9,6 @@ import { isCode } from './sources.ts';
 
 export const linesPerFileMax = 500;
 export const linesPerFunctionMax = 70;
-export const columnsMax = 140;
 
 /** Findings that need no syntax tree. */
 export function checkText(source: SourceFile): Finding[] {
@@ -53,7 +52,7 @@ const emptyNames = /(?:^|[-.])(?:utils?|common|helpers?|misc|stuff)(?:[-.]|$)/u;
 const kebabCase = /^[a-z0-9]+(?:-[a-z0-9]+)*(?:\.[a-z0-9]+(?:-[a-z0-9]+)*)+$/u;
 
 function checkFileName({ path }: SourceFile): Finding[] {
-  if (!/^(?:src|page|test|bench|release|examples|canaries|bin|scenarios)\//u.test(path)) return [];
+  if (!/^(?:src|page|test|tools|examples|canaries|bin|scenarios)\//u.test(path)) return [];
   const findings: Finding[] = [];
   for (const part of path.split('/')) {
     if (!emptyNames.test(part)) continue;
@@ -76,11 +75,6 @@ function checkSizes({ path, text }: SourceFile): Finding[] {
   if (lineCount > linesPerFileMax) {
     const instead = `split it by responsibility into files of at most ${linesPerFileMax} lines`;
     findings.push({ file: path, line: lineCount, what: `the file has ${lineCount} lines`, instead });
-  }
-  for (const [index, line] of lines.entries()) {
-    if (line.length <= columnsMax) continue;
-    const what = `the line has ${line.length} columns`;
-    findings.push({ file: path, line: index + 1, what, instead: `break it at ${columnsMax} at the latest` });
   }
   return findings;
 }

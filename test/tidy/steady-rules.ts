@@ -1,4 +1,4 @@
-/** Rules against tests that fail by chance. docs/extending.md explains them under "A test". */
+/** Rules against tests that fail by chance. docs/guides/roles.md explains them under "A test". */
 import type { Finding } from './finding.ts';
 import type { CallFact, ParsedSource } from './syntax.ts';
 
@@ -66,7 +66,7 @@ const rules: readonly Rule[] = [
     instead: 'poll with `patiently` of test/support/patience.ts, and leave a test its usual time-out',
     find: ({ calls }) => calls.filter(isShortTimeout),
     // Its signal ends an operation that is never answered.
-    except: ['node/host/operations'],
+    except: ['live/node/host/operations'],
   },
   {
     what: 'an upper bound on real time',

@@ -10,11 +10,11 @@ import type { SourceFile } from './sources.ts';
 const checkedPaths: readonly string[] = [
   'ARCHITECTURE.md',
   'README.md',
-  'bench',
   'docs',
   'page',
-  'release',
   'src',
+  'tools/bench',
+  'tools/release',
 ];
 
 /** Each pattern matches one whole word in lower case. */
@@ -64,7 +64,7 @@ export function checkTerms({ path, text }: SourceFile): Finding[] {
   // The gallery is generated, and shows the names of studies and their axes.
   if (isUnder(path, 'docs/gallery')) return [];
   // This page is generated too, and quotes the titles of tests.
-  if (path === 'docs/threats.md') return [];
+  if (path === 'docs/reference/threats.md') return [];
   let isFenced = false;
   return text.split('\n').flatMap((line, index) => {
     if (line.trimStart().startsWith('```')) isFenced = !isFenced;

@@ -8,7 +8,7 @@
 import type { SerializedError } from 'vitest';
 import { MinimalReporter } from 'vitest/node';
 import type { TestCase, TestModule, TestRunEndReason } from 'vitest/node';
-import { readThreats, unconfirmed } from '../operator/threat-table.ts';
+import { readThreats, unconfirmed } from '../../tools/reference/threat-table.ts';
 import { testSeed } from '../support/seed.ts';
 import { readCosts, recordCost } from './costs.ts';
 import { closingLines } from './results.ts';

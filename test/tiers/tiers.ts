@@ -1,5 +1,5 @@
 /**
- * Which test files each command runs (docs/contributing.md#tests).
+ * Which test files each command runs (docs/project/contributing.md#tests).
  *
  * A file is `long` by its name, `slow` by its measured cost, and otherwise `quick`. A new file is quick until it is measured.
  */
@@ -9,7 +9,7 @@ export type Tier = 'quick' | 'slow' | 'long';
 /** Processor seconds by file. */
 export type Costs = Readonly<Record<string, number>>;
 
-/** The costs on record are those of one machine (docs/contributing.md), and so is this limit. */
+/** The costs on record are those of one machine (docs/project/contributing.md), and so is this limit. */
 export const quickSecondsMax = 1;
 /** A long file without a record is taken for costly, so that such files start first and spread evenly over the shares. */
 const unmeasuredLongSeconds = 240;
@@ -20,7 +20,7 @@ export const shareCount = 16;
 /** In `npm test` at any cost: every system and verb from end to end, what commands load, and the rules of the source. */
 const alwaysQuick = [
   'test/end-to-end/tour/', 'test/end-to-end/loaded-modules.test.ts',
-  'test/tidy', 'test/operator/threats.test.ts', 'test/release/licences.test.ts',
+  'test/tidy', 'test/assets/operator/threats.test.ts', 'test/tools/release/licences.test.ts',
 ];
 
 /** Long files that every `.ci/run` has. */

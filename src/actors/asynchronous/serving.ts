@@ -14,10 +14,10 @@ import type { Entry, SavedModel, Submission } from '../../protocols/asynchronous
 import { assignmentsAbove, isAwaited, refusalOfVersion } from '../../protocols/asynchronous/rules.ts';
 import type { Assignment, Refusal } from '../../protocols/asynchronous/rules.ts';
 import { applyBufferTask, checkUpdateTask, readTallyTask } from '../../protocols/asynchronous/tasks.ts';
-import { evaluateCommand, firstWeightsCommand } from '../../protocols/learner/commands.ts';
-import { roundEvaluated, roundFinished, roundOpened, taskFailed } from '../../protocols/learner/observations.ts';
-import { learnersOf } from '../../protocols/learner/options.ts';
-import { mergeFields } from '../../protocols/training/strategy.ts';
+import { evaluateCommand, firstWeightsCommand } from '../../protocols/learning/learner/commands.ts';
+import { roundEvaluated, roundFinished, roundOpened, taskFailed } from '../../protocols/learning/learner/observations.ts';
+import { learnersOf } from '../../protocols/learning/learner/options.ts';
+import { mergeFields } from '../../protocols/learning/training/strategy.ts';
 import { compute, observe, reject, save, send } from '../define.ts';
 import { without } from '../handlers/node.ts';
 import type { EventOf, Step } from './steps.ts';

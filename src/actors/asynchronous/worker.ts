@@ -13,9 +13,9 @@ import type { AsynchronousOptions } from '../../protocols/asynchronous/options.t
 import { asynchronousProtocol } from '../../protocols/asynchronous/protocol.ts';
 import { resultIn, resultKey } from '../../protocols/asynchronous/records.ts';
 import type { Carried, SavedResult } from '../../protocols/asynchronous/records.ts';
-import { compressCommand, shardCommand, trainCommand } from '../../protocols/learner/commands.ts';
-import type { Compressed, OwnShard } from '../../protocols/learner/commands.ts';
-import { taskFailed } from '../../protocols/learner/observations.ts';
+import { compressCommand, shardCommand, trainCommand } from '../../protocols/learning/learner/commands.ts';
+import type { Compressed, OwnShard } from '../../protocols/learning/learner/commands.ts';
+import { taskFailed } from '../../protocols/learning/learner/observations.ts';
 import { defineRole, observe, roleSetup, save, send } from '../define.ts';
 import { retryDelayMs } from '../delays.ts';
 import { learnerTasks } from '../learning/learner-role.ts';

@@ -1,5 +1,5 @@
 /** The role `light-client`. */
-import { chainTrainingProtocol } from '../../protocols/chain-training/protocol.ts';
+import { chainTrainingProtocol } from '../../protocols/chain/training/protocol.ts';
 import { clientRole } from './client/chart.ts';
 import { models } from './light-client/models.ts';
 import { script } from './light-client/script.ts';

@@ -5,12 +5,12 @@
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { vectorBytesOf } from '../../protocols/chain-training/messages.ts';
-import type { ModelWanted, UpdateGiven } from '../../protocols/chain-training/messages.ts';
-import { chainTrainingOptionsOf } from '../../protocols/chain-training/options.ts';
-import { chainTrainingProtocol } from '../../protocols/chain-training/protocol.ts';
-import { contributionsKey, jobKey } from '../../protocols/ledger/entries.ts';
-import type { Contribution, JobEntry } from '../../protocols/ledger/entries.ts';
+import { vectorBytesOf } from '../../protocols/chain/training/messages.ts';
+import type { ModelWanted, UpdateGiven } from '../../protocols/chain/training/messages.ts';
+import { chainTrainingOptionsOf } from '../../protocols/chain/training/options.ts';
+import { chainTrainingProtocol } from '../../protocols/chain/training/protocol.ts';
+import { contributionsKey, jobKey } from '../../protocols/chain/ledger/entries.ts';
+import type { Contribution, JobEntry } from '../../protocols/chain/ledger/entries.ts';
 import { roleTasks } from '../learning/tasks.ts';
 import { clientRole } from './client/chart.ts';
 import { patienceTicks } from './client/follower.ts';

@@ -7,7 +7,7 @@ import type { Ending } from '../../protocols/inference/observations.ts';
 import type { PlannedRequest } from '../../protocols/inference/requests.ts';
 import { draftOf, startTranscript, verifiedTokens } from '../../protocols/inference/transcript.ts';
 import type { Stage } from '../../protocols/inference/transcript.ts';
-import { whyNoRoute } from '../../protocols/placement/routes.ts';
+import { whyNoRoute } from '../../protocols/inference/placement/routes.ts';
 import { compute } from '../define.ts';
 import type { RoleEvent } from '../define.ts';
 import { closeSeat, placesOf, routeOf, staff } from './client-seats.ts';

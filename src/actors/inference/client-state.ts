@@ -7,7 +7,7 @@ import type { Ending } from '../../protocols/inference/observations.ts';
 import type { InferenceOptions } from '../../protocols/inference/options.ts';
 import type { PlannedRequest } from '../../protocols/inference/requests.ts';
 import type { Transcript } from '../../protocols/inference/transcript.ts';
-import type { Watch } from '../../protocols/placement/view.ts';
+import type { Watch } from '../../protocols/inference/placement/view.ts';
 import type { ClientReceipts } from './receipts/client.ts';
 import type { Turn } from './turn.ts';
 

@@ -6,9 +6,9 @@ import type { InferenceMessage, LayerStep } from '../../protocols/inference/mess
 import { payloadOf, positionsIn, rowsOf } from '../../protocols/inference/payloads.ts';
 import { accept, inputsOf, prefixOf, reachOf, undrawn } from '../../protocols/inference/transcript.ts';
 import type { Conviction, Row } from '../../protocols/inference/transcript.ts';
-import { hopUs } from '../../protocols/placement/routes.ts';
-import { noteDenial } from '../../protocols/placement/view.ts';
-import { costFactorOfServer } from '../../protocols/receipts/dues.ts';
+import { hopUs } from '../../protocols/inference/placement/routes.ts';
+import { noteDenial } from '../../protocols/inference/placement/view.ts';
+import { costFactorOfServer } from '../../protocols/inference/receipts/dues.ts';
 import { reject, send } from '../define.ts';
 import type { RoleEvent } from '../define.ts';
 import {

@@ -1,7 +1,7 @@
 /** A server that promises memory that it lacks. */
 import { layerCount } from '../../ml/transformer/shape.ts';
 import { inferenceOptionsOf } from '../../protocols/inference/options.ts';
-import type { Offer } from '../../protocols/placement/messages.ts';
+import type { Offer } from '../../protocols/inference/placement/messages.ts';
 import { defineAdversary } from '../adversaries/define.ts';
 
 export const falseMemory = defineAdversary<number>({

@@ -3,16 +3,16 @@ import type { Stamp, StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { InferenceOptions } from '../../protocols/inference/options.ts';
-import { placementMessages, serverRole } from '../../protocols/placement/messages.ts';
-import type { PlacementMessage } from '../../protocols/placement/messages.ts';
-import type { PlacementOptions } from '../../protocols/placement/options.ts';
-import { startPlacement, stepPlacement } from '../../protocols/placement/placement.ts';
-import type { PlacementInput } from '../../protocols/placement/placement.ts';
-import { layerCostsOf } from '../../protocols/placement/spans.ts';
-import type { Placement } from '../../protocols/placement/state.ts';
-import { startWatch, stepWatch } from '../../protocols/placement/view.ts';
-import type { Stepped, Watch, WatchInput, WatchSetup } from '../../protocols/placement/view.ts';
-import { settingsProblem } from '../../protocols/placement/words.ts';
+import { placementMessages, serverRole } from '../../protocols/inference/placement/messages.ts';
+import type { PlacementMessage } from '../../protocols/inference/placement/messages.ts';
+import type { PlacementOptions } from '../../protocols/inference/placement/options.ts';
+import { startPlacement, stepPlacement } from '../../protocols/inference/placement/placement.ts';
+import type { PlacementInput } from '../../protocols/inference/placement/placement.ts';
+import { layerCostsOf } from '../../protocols/inference/placement/spans.ts';
+import type { Placement } from '../../protocols/inference/placement/state.ts';
+import { startWatch, stepWatch } from '../../protocols/inference/placement/view.ts';
+import type { Stepped, Watch, WatchInput, WatchSetup } from '../../protocols/inference/placement/view.ts';
+import { settingsProblem } from '../../protocols/inference/placement/words.ts';
 import type { Part, Turn } from './turn.ts';
 
 type Configuration = {

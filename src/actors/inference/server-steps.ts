@@ -9,7 +9,7 @@ import type { ForwardResult, StepRequest, StepResult } from '../../ml/transforme
 import { stepBytesMax } from '../../protocols/inference/messages.ts';
 import type { Chunks, InferenceMessage, LayerStep, LayerStepDone, RefusalReason } from '../../protocols/inference/messages.ts';
 import { positionsIn, stepTokensOf } from '../../protocols/inference/payloads.ts';
-import { servedSpan } from '../../protocols/placement/placement.ts';
+import { servedSpan } from '../../protocols/inference/placement/placement.ts';
 import { compute, reject, send } from '../define.ts';
 import type { RoleEvent } from '../define.ts';
 import { admitsClient, chargeStep } from './receipts/server.ts';

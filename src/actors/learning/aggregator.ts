@@ -1,12 +1,12 @@
 /** The aggregator: a member of the committee that commits one model per round. */
-import { membershipProtocol } from '../../protocols/membership/protocol.ts';
-import { leaderActs } from '../../protocols/private-training/leader-acts.ts';
-import { privateTrainingProtocol } from '../../protocols/private-training/protocol.ts';
+import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
+import { leaderActs } from '../../protocols/learning/private-training/leader-acts.ts';
+import { privateTrainingProtocol } from '../../protocols/learning/private-training/protocol.ts';
 import { raftRecovery } from '../../protocols/raft/recovery.ts';
-import { roundCommitProtocol } from '../../protocols/round-commit/protocol.ts';
-import { trainingOptionsOf } from '../../protocols/training/options.ts';
-import { trainingProtocol } from '../../protocols/training/protocol.ts';
-import { workSharingProtocol } from '../../protocols/work-sharing/protocol.ts';
+import { roundCommitProtocol } from '../../protocols/learning/round-commit/protocol.ts';
+import { trainingOptionsOf } from '../../protocols/learning/training/options.ts';
+import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';
+import { workSharingProtocol } from '../../protocols/learning/work-sharing/protocol.ts';
 import { aggregatorAgreements, aggregatorChart } from './aggregator/chart.ts';
 import { defineRole } from '../define.ts';
 import { seatPoints } from '../raft/seat.ts';

@@ -1,4 +1,4 @@
-/** How the systems that train in local steps (protocols/learner) count their rounds. */
+/** How the systems that train in local steps (protocols/learning/learner) count their rounds. */
 import type { ProgressDefinition } from '../system.ts';
 
 export const learnerProgress: ProgressDefinition = {

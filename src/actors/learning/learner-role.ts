@@ -1,4 +1,4 @@
-/** What the roles and systems that train in local steps (protocols/learner) have in common. */
+/** What the roles and systems that train in local steps (protocols/learning/learner) have in common. */
 import type { TaskDefinition } from '../../kernel/tasks.ts';
 import { sumVectorsTask } from '../../ml/tasks/sum-vectors.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';

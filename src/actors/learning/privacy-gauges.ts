@@ -1,8 +1,8 @@
 /** The privacy budget among the metrics of a live worker. They name no person. */
 import { epsilonOf } from '../../protocols/personal-data/budget.ts';
 import type { Budget } from '../../protocols/personal-data/budget.ts';
-import type { PrivateOptions } from '../../protocols/private-training/options.ts';
-import { trainingOptionsOf } from '../../protocols/training/options.ts';
+import type { PrivateOptions } from '../../protocols/learning/private-training/options.ts';
+import { trainingOptionsOf } from '../../protocols/learning/training/options.ts';
 import type { GaugeDefinition, NodeAtRest } from '../system.ts';
 
 const optionsOf = ({ role, config }: NodeAtRest): PrivateOptions =>

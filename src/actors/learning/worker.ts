@@ -4,16 +4,16 @@
  * It has three parallel regions: `presence` announces it, `heart` sends heartbeats, and `work` joins and trains.
  * Whichever aggregator opens a round for it serves it from then on.
  */
-import { membershipProtocol } from '../../protocols/membership/protocol.ts';
-import { isPrivate } from '../../protocols/private-training/options.ts';
-import { privateTrainingProtocol } from '../../protocols/private-training/protocol.ts';
-import { workerRecovery } from '../../protocols/private-training/recovery.ts';
-import { trainPrivatelyTask } from '../../protocols/private-training/tasks.ts';
-import { workerActs } from '../../protocols/private-training/worker-acts.ts';
-import { trainingOptionsOf } from '../../protocols/training/options.ts';
-import { trainingProtocol } from '../../protocols/training/protocol.ts';
-import { redirectsAtOnceMax } from '../../protocols/training/rules.ts';
-import { isUnderWay, patienceUs } from '../../protocols/training/transfers.ts';
+import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
+import { isPrivate } from '../../protocols/learning/private-training/options.ts';
+import { privateTrainingProtocol } from '../../protocols/learning/private-training/protocol.ts';
+import { workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
+import { trainPrivatelyTask } from '../../protocols/learning/private-training/tasks.ts';
+import { workerActs } from '../../protocols/learning/private-training/worker-acts.ts';
+import { trainingOptionsOf } from '../../protocols/learning/training/options.ts';
+import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';
+import { redirectsAtOnceMax } from '../../protocols/learning/training/rules.ts';
+import { isUnderWay, patienceUs } from '../../protocols/learning/training/transfers.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import { buggify } from '../../kernel/buggify.ts';
 import type { NodeId } from '../../kernel/ids.ts';

@@ -1,6 +1,6 @@
 /** The role `auditor`: it gives its secrets to the beacon, and checks the leases for which it is drawn. */
-import { signCommitting } from '../../protocols/market-exchange/acts.ts';
-import type { Committing } from '../../protocols/market-exchange/acts.ts';
+import { signCommitting } from '../../protocols/market/exchange/acts.ts';
+import type { Committing } from '../../protocols/market/exchange/acts.ts';
 import { owesSecret } from '../../protocols/market/duties.ts';
 import { beaconKey, memberKey } from '../../protocols/market/entries.ts';
 import type { Beacon } from '../../protocols/market/entries.ts';

@@ -3,7 +3,7 @@
  * network or signatures, so a study can afford thousands of runs.
  */
 import type { ValueMap } from '../../kernel/codec.ts';
-import { ledgerProtocol } from '../../protocols/ledger/protocol.ts';
+import { ledgerProtocol } from '../../protocols/chain/ledger/protocol.ts';
 import { economyProtocol } from '../../protocols/market/economy.ts';
 import { marketProtocol } from '../../protocols/market/protocol.ts';
 import { sometimes } from '../../protocols/sometimes.ts';

@@ -1,7 +1,7 @@
 /** The role `provider`: a worker of the market. It joins with a ticket, and trains the leases whose offers it has checked. */
-import { reputationKey } from '../../protocols/ledger/entries.ts';
-import type { ReputationEntry } from '../../protocols/ledger/entries.ts';
-import { genesisPlanOf } from '../../protocols/ledger/genesis.ts';
+import { reputationKey } from '../../protocols/chain/ledger/entries.ts';
+import type { ReputationEntry } from '../../protocols/chain/ledger/entries.ts';
+import { genesisPlanOf } from '../../protocols/chain/ledger/genesis.ts';
 import { admissionKey, consentKey, hasEnded, memberKey } from '../../protocols/market/entries.ts';
 import type { Admission, MarketJob } from '../../protocols/market/entries.ts';
 import { tokensOf } from '../../protocols/market/profits.ts';

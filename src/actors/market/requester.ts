@@ -1,12 +1,12 @@
 /** The role `requester`: a sponsor of the market. It posts jobs on its own data, serves them, and reviews each result. */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { Value } from '../../kernel/codec.ts';
-import { isLess } from '../../protocols/ledger/amounts.ts';
-import { requesterOptionsOf, requestersSection } from '../../protocols/market-exchange/options.ts';
+import { isLess } from '../../protocols/chain/ledger/amounts.ts';
+import { requesterOptionsOf, requestersSection } from '../../protocols/market/exchange/options.ts';
 import { consentKey, hasEnded, jobIdOf, pricesKey, sponsorKey, witnessKey } from '../../protocols/market/entries.ts';
 import type { ConsentEntry, Prices, Sponsor } from '../../protocols/market/entries.ts';
 import { arrivalsOf } from '../../protocols/market/workload.ts';
-import type { Digest } from '../../protocols/simplex/votes.ts';
+import type { Digest } from '../../protocols/chain/simplex/votes.ts';
 import { nodesOf } from '../chain/client/job.ts';
 import type { Own } from '../chain/client/part.ts';
 import { read } from '../chain/client/reader.ts';

@@ -15,7 +15,7 @@ import { geometryFor, unwrapPacket, wrapLetter } from '../../protocols/mixnet/pa
 import type { Letter, Outgoing } from '../../protocols/mixnet/packet-acts.ts';
 import { drawRoute, layersOf } from '../../protocols/mixnet/routes.ts';
 import type { Layers, Route } from '../../protocols/mixnet/routes.ts';
-import type { Geometry } from '../../protocols/sphinx/geometry.ts';
+import type { Geometry } from '../../protocols/mixnet/sphinx/geometry.ts';
 import { act, observe, reject, send, vault } from '../define.ts';
 import type { IssuedCommand, RoleAction, RoleEvent } from '../define.ts';
 import { periodMs } from '../delays.ts';

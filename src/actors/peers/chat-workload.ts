@@ -2,8 +2,8 @@
 import type { StartInput } from '../../kernel/contract.ts';
 import { uniform } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { compose } from '../../protocols/chat/acts.ts';
-import type { ChatOptions } from '../../protocols/chat/options.ts';
+import { compose } from '../../protocols/peers/chat/acts.ts';
+import type { ChatOptions } from '../../protocols/peers/chat/options.ts';
 import type { ChatView } from './chat-operations.ts';
 import type { ChatNode, Workload } from './chat-state.ts';
 import type { Outcome } from './part.ts';

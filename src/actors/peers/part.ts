@@ -12,7 +12,7 @@ import type { TaskDefinition } from '../../kernel/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { VaultCall } from '../../kernel/vault.ts';
 import type { ProtocolDefinition } from '../../protocols/define.ts';
-import type { Contact, Encryption, PeerName } from '../../protocols/sessions/contacts.ts';
+import type { Contact, Encryption, PeerName } from '../../protocols/peers/sessions/contacts.ts';
 
 export type { Contact, Encryption, PeerName };
 

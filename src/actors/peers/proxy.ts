@@ -1,6 +1,6 @@
 /** The role `proxy`: a node that faults can strike. Forwarding is the network's job, as it is the transport's on live nodes. */
-import { proxyProtocol } from '../../protocols/proxy/protocol.ts';
-import type { ProxyOptions } from '../../protocols/proxy/protocol.ts';
+import { proxyProtocol } from '../../protocols/peers/proxy/protocol.ts';
+import type { ProxyOptions } from '../../protocols/peers/proxy/protocol.ts';
 import { defineRole, roleSetup } from '../define.ts';
 import type { RoleDefinition } from '../define.ts';
 

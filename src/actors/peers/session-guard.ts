@@ -6,9 +6,9 @@
  * new incoming handshakes and nothing else.
  */
 import type { Micros } from '../../kernel/time.ts';
-import { addressOf } from '../../protocols/sessions/contacts.ts';
-import type { SessionLimits } from '../../protocols/sessions/options.ts';
-import { expiryOf, isLoopback, takeToken, withExpiry } from '../../protocols/sessions/rules.ts';
+import { addressOf } from '../../protocols/peers/sessions/contacts.ts';
+import type { SessionLimits } from '../../protocols/peers/sessions/options.ts';
+import { expiryOf, isLoopback, takeToken, withExpiry } from '../../protocols/peers/sessions/rules.ts';
 import type { Step, TableName } from './session-state.ts';
 
 /** How long an address stays trusted after a contact has called from it: one day. */

@@ -1,18 +1,18 @@
 /**
- * The actor's side of a handshake; the vault does the cryptography (protocols/handshake). A node speaks only the handshake that it
+ * The actor's side of a handshake; the vault does the cryptography (protocols/peers/handshake). A node speaks only the handshake that it
  * is set to, and nothing is negotiated, so there is nothing to downgrade.
  */
 import * as Schema from 'effect/Schema';
 import { fromHex, toHex } from '../../kernel/bytes.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { sessionHandle } from '../../kernel/vault.ts';
-import { initiate, proceed, respond } from '../../protocols/handshake/acts.ts';
-import type { HandshakeStep } from '../../protocols/handshake/steps.ts';
+import { initiate, proceed, respond } from '../../protocols/peers/handshake/acts.ts';
+import type { HandshakeStep } from '../../protocols/peers/handshake/steps.ts';
 import { claimAgreement, claimSecret, offerAgreement } from '../../protocols/security.ts';
-import { addressOf, AddressSchema, isPlainAddress, linkTo } from '../../protocols/sessions/contacts.ts';
-import type { PeerName } from '../../protocols/sessions/contacts.ts';
-import { closeCodes, fieldsOf, handshakeKinds, prologue, protocolVersion } from '../../protocols/sessions/messages.ts';
-import type { HandshakeMessage, HandshakeRefused } from '../../protocols/sessions/messages.ts';
+import { addressOf, AddressSchema, isPlainAddress, linkTo } from '../../protocols/peers/sessions/contacts.ts';
+import type { PeerName } from '../../protocols/peers/sessions/contacts.ts';
+import { closeCodes, fieldsOf, handshakeKinds, prologue, protocolVersion } from '../../protocols/peers/sessions/messages.ts';
+import type { HandshakeMessage, HandshakeRefused } from '../../protocols/peers/sessions/messages.ts';
 import { send, vault } from '../define.ts';
 import { contactNamed } from './session-contacts.ts';
 import { blameAddress, isListed, isTrusted, refusalOfCaller } from './session-guard.ts';

@@ -2,12 +2,12 @@
 import { fromHex } from '../../kernel/bytes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
-import { forgetSession } from '../../protocols/handshake/acts.ts';
-import { fingerprintOf } from '../../protocols/handshake/identity.ts';
-import { addressOf, callerRoute } from '../../protocols/sessions/contacts.ts';
-import type { Contact, PeerName } from '../../protocols/sessions/contacts.ts';
-import { closeCodes } from '../../protocols/sessions/messages.ts';
-import { firstOfLargestGroup, nextTokenAt } from '../../protocols/sessions/rules.ts';
+import { forgetSession } from '../../protocols/peers/handshake/acts.ts';
+import { fingerprintOf } from '../../protocols/peers/handshake/identity.ts';
+import { addressOf, callerRoute } from '../../protocols/peers/sessions/contacts.ts';
+import type { Contact, PeerName } from '../../protocols/peers/sessions/contacts.ts';
+import { closeCodes } from '../../protocols/peers/sessions/messages.ts';
+import { firstOfLargestGroup, nextTokenAt } from '../../protocols/peers/sessions/rules.ts';
 import { send, vault } from '../define.ts';
 import {
   contactNamed, contactRecord, contactWithKey, defaultName, dropContact, isConfigured, putContact, saveRecord,

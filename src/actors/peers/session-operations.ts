@@ -4,13 +4,13 @@ import { rangeOf } from '../../kernel/address-ranges.ts';
 import type { AddressRange } from '../../kernel/address-ranges.ts';
 import { fromHex } from '../../kernel/bytes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { fingerprintOf } from '../../protocols/handshake/identity.ts';
+import { fingerprintOf } from '../../protocols/peers/handshake/identity.ts';
 import { described } from '../../protocols/quantities.ts';
 import {
   addressOf, AddressSchema, announcedRoute, callerRoute, contactsMax, isPlainAddress, KeySchema, PeerNameSchema,
-} from '../../protocols/sessions/contacts.ts';
-import type { Contact, Encryption, PeerName, Route } from '../../protocols/sessions/contacts.ts';
-import { closeCodes } from '../../protocols/sessions/messages.ts';
+} from '../../protocols/peers/sessions/contacts.ts';
+import type { Contact, Encryption, PeerName, Route } from '../../protocols/peers/sessions/contacts.ts';
+import { closeCodes } from '../../protocols/peers/sessions/messages.ts';
 import type { OperationDefinition } from './part.ts';
 import {
   contactNamed, contactRecord, contactWithKey, defaultName, dropContact, encryptionRecord, EncryptionSchema, isConfigured, isContact,

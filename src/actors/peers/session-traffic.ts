@@ -1,9 +1,9 @@
 /** Messages in sessions: sending on demand, receiving within the rate, keep-alive and deadlines. */
 import type { Message } from '../../kernel/contract.ts';
-import type { PeerName } from '../../protocols/sessions/contacts.ts';
-import { closeCodes } from '../../protocols/sessions/messages.ts';
-import type { SessionClosed } from '../../protocols/sessions/messages.ts';
-import { takeToken } from '../../protocols/sessions/rules.ts';
+import type { PeerName } from '../../protocols/peers/sessions/contacts.ts';
+import { closeCodes } from '../../protocols/peers/sessions/messages.ts';
+import type { SessionClosed } from '../../protocols/peers/sessions/messages.ts';
+import { takeToken } from '../../protocols/peers/sessions/rules.ts';
 import { contactNamed } from './session-contacts.ts';
 import { blameAddress, punish } from './session-guard.ts';
 import { dial } from './session-handshake.ts';

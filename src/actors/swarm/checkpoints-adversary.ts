@@ -2,9 +2,9 @@
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { choose } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { CheckpointMessage, CheckpointShareGiven, Offer } from '../../protocols/shared-checkpoints/messages.ts';
-import { cutTask } from '../../protocols/shared-checkpoints/tasks.ts';
-import type { Cut, CutInput } from '../../protocols/shared-checkpoints/tasks.ts';
+import type { CheckpointMessage, CheckpointShareGiven, Offer } from '../../protocols/swarm/shared-checkpoints/messages.ts';
+import { cutTask } from '../../protocols/swarm/shared-checkpoints/tasks.ts';
+import type { Cut, CutInput } from '../../protocols/swarm/shared-checkpoints/tasks.ts';
 import { defineAdversary, ownPrefix } from '../adversaries/define.ts';
 import type { Turn } from '../adversaries/define.ts';
 import { compute, send } from '../define.ts';

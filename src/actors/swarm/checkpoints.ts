@@ -1,8 +1,8 @@
 /** What the chart of a role needs to embed shared checkpoints. Its context has them under `checkpoints`. */
-import { needsTicks } from '../../protocols/shared-checkpoints/checkpoints.ts';
-import type { CheckpointInput } from '../../protocols/shared-checkpoints/checkpoints.ts';
-import type { CheckpointMessage } from '../../protocols/shared-checkpoints/messages.ts';
-import type { Checkpoints } from '../../protocols/shared-checkpoints/state.ts';
+import { needsTicks } from '../../protocols/swarm/shared-checkpoints/checkpoints.ts';
+import type { CheckpointInput } from '../../protocols/swarm/shared-checkpoints/checkpoints.ts';
+import type { CheckpointMessage } from '../../protocols/swarm/shared-checkpoints/messages.ts';
+import type { Checkpoints } from '../../protocols/swarm/shared-checkpoints/state.ts';
 import type { RoleEvent } from '../define.ts';
 import { periodMs } from '../delays.ts';
 

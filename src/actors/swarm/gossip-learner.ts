@@ -1,14 +1,14 @@
-/** The role `gossip-learner`. Its rounds are in protocols/gossip-averaging/learner; the chart adds the two timers. */
+/** The role `gossip-learner`. Its rounds are in protocols/swarm/gossip-averaging/learner; the chart adds the two timers. */
 import { asItWas } from '../../kernel/recovery.ts';
 import { deviceFailed } from '../../kernel/tasks.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
-import { gossipDifferenceTask } from '../../protocols/gossip-averaging/differences.ts';
-import { computed, deviceFails, endWait, firstLearner, hear, restore, taskRefused } from '../../protocols/gossip-averaging/learner.ts';
-import type { Learner, LearnerStep } from '../../protocols/gossip-averaging/learner.ts';
-import { gossipMixTask } from '../../protocols/gossip-averaging/mixing.ts';
-import { gossipOptionsOf } from '../../protocols/gossip-averaging/options.ts';
-import { gossipAveragingProtocol } from '../../protocols/gossip-averaging/protocol.ts';
-import type { GossipAveragingMessage } from '../../protocols/gossip-averaging/protocol.ts';
+import { gossipDifferenceTask } from '../../protocols/swarm/gossip-averaging/differences.ts';
+import { computed, deviceFails, endWait, firstLearner, hear, restore, taskRefused } from '../../protocols/swarm/gossip-averaging/learner.ts';
+import type { Learner, LearnerStep } from '../../protocols/swarm/gossip-averaging/learner.ts';
+import { gossipMixTask } from '../../protocols/swarm/gossip-averaging/mixing.ts';
+import { gossipOptionsOf } from '../../protocols/swarm/gossip-averaging/options.ts';
+import { gossipAveragingProtocol } from '../../protocols/swarm/gossip-averaging/protocol.ts';
+import type { GossipAveragingMessage } from '../../protocols/swarm/gossip-averaging/protocol.ts';
 import { act, defineRole, roleSetup } from '../define.ts';
 import type { RoleEvent } from '../define.ts';
 import { periodMs } from '../delays.ts';

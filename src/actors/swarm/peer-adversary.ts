@@ -1,7 +1,7 @@
 /** A peer that tries to get round the robust rule by handing the others a whole state. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { GroupRefused, MatchmakingMessage } from '../../protocols/matchmaking/messages.ts';
+import type { GroupRefused, MatchmakingMessage } from '../../protocols/swarm/matchmaking/messages.ts';
 import { defineAdversary } from '../adversaries/define.ts';
 import { send } from '../define.ts';
 

@@ -2,7 +2,7 @@
 import type { Message } from '../../kernel/contract.ts';
 import { choose, expand } from '../../kernel/draws.ts';
 import type { Dice } from '../../kernel/draws.ts';
-import { ticketBytes } from '../../protocols/htx/tickets.ts';
+import { ticketBytes } from '../../protocols/tunnels/htx/tickets.ts';
 import { defineAdversary } from '../adversaries/define.ts';
 import type { AdversaryDefinition } from '../adversaries/define.ts';
 import { send } from '../define.ts';

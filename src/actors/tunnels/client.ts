@@ -1,5 +1,5 @@
 /** The role `tunnel-client`: the transport manager, as an actor. */
-import { scenarioKeys, tunnelActs } from '../../protocols/tunnel/acts.ts';
+import { scenarioKeys, tunnelActs } from '../../protocols/tunnels/tunnel/acts.ts';
 import type { RoleDefinition } from '../define.ts';
 import { role } from '../handlers/role.ts';
 import { clientAtStart, Manager, startOf } from './manager.ts';

@@ -2,7 +2,7 @@
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
-import { tunnelInputs } from '../../protocols/tunnel/operations.ts';
+import { tunnelInputs } from '../../protocols/tunnels/tunnel/operations.ts';
 import type { Step } from './step.ts';
 
 export type OperationName = keyof typeof tunnelInputs;

@@ -1,8 +1,8 @@
-/** The protocol `tunnels`, put together from protocols/tunnel for roles that are written as handlers. */
-import { tunnelInvariants, tunnelPhrases } from '../../protocols/tunnel/invariants.ts';
-import { routeMessages } from '../../protocols/tunnel/messages.ts';
-import { tunnelMeasures, tunnelObservations } from '../../protocols/tunnel/observations.ts';
-import { adviceOn, checkedOptions, idleTunnelKeys, tunnelOptions } from '../../protocols/tunnel/options.ts';
+/** The protocol `tunnels`, put together from protocols/tunnels/tunnel for roles that are written as handlers. */
+import { tunnelInvariants, tunnelPhrases } from '../../protocols/tunnels/tunnel/invariants.ts';
+import { routeMessages } from '../../protocols/tunnels/tunnel/messages.ts';
+import { tunnelMeasures, tunnelObservations } from '../../protocols/tunnels/tunnel/observations.ts';
+import { adviceOn, checkedOptions, idleTunnelKeys, tunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
 import { protocol } from '../handlers/protocol.ts';
 
 const bare = protocol('tunnels', {

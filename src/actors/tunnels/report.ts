@@ -2,7 +2,7 @@
 import { compareText } from '../../kernel/ids.ts';
 import { tableOf } from '../../kernel/table.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
-import type { TunnelObserved } from '../../protocols/tunnel/observations.ts';
+import type { TunnelObserved } from '../../protocols/tunnels/tunnel/observations.ts';
 import type { ReportDefinition, ReportReader } from '../system.ts';
 
 const movesShownMax = 200;

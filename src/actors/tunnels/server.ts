@@ -5,10 +5,10 @@
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { admitLink, installKeys, scenarioKeys, tunnelActs } from '../../protocols/tunnel/acts.ts';
-import type { Admission } from '../../protocols/tunnel/acts.ts';
-import type { ServerStatus } from '../../protocols/tunnel/operations.ts';
-import type { TunnelRecord } from '../../protocols/tunnel/records.ts';
+import { admitLink, installKeys, scenarioKeys, tunnelActs } from '../../protocols/tunnels/tunnel/acts.ts';
+import type { Admission } from '../../protocols/tunnels/tunnel/acts.ts';
+import type { ServerStatus } from '../../protocols/tunnels/tunnel/operations.ts';
+import type { TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
 import { without } from '../handlers/node.ts';
 import { role } from '../handlers/role.ts';
 import type { RoleDefinition } from '../define.ts';

@@ -1,9 +1,9 @@
 /** A session at either end: its numbered pieces, and the flows that they carry. It knows nothing of links. */
-import { keepContent } from '../../protocols/tunnel/acts.ts';
-import type { Content } from '../../protocols/tunnel/acts.ts';
-import { acknowledge, emptyOutbox, flowWindow, weightOf, withPiece } from '../../protocols/tunnel/delivery.ts';
-import type { Outbox } from '../../protocols/tunnel/delivery.ts';
-import type { DataPiece, Piece } from '../../protocols/tunnel/records.ts';
+import { keepContent } from '../../protocols/tunnels/tunnel/acts.ts';
+import type { Content } from '../../protocols/tunnels/tunnel/acts.ts';
+import { acknowledge, emptyOutbox, flowWindow, weightOf, withPiece } from '../../protocols/tunnels/tunnel/delivery.ts';
+import type { Outbox } from '../../protocols/tunnels/tunnel/delivery.ts';
+import type { DataPiece, Piece } from '../../protocols/tunnels/tunnel/records.ts';
 import { privateHandle } from '../../kernel/vault.ts';
 import { without } from '../handlers/node.ts';
 import type { Step } from './step.ts';

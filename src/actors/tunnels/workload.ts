@@ -4,8 +4,8 @@
  */
 import type { Value } from '../../kernel/codec.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
-import { digestContents, digestOf } from '../../protocols/tunnel/acts.ts';
-import { weightOf } from '../../protocols/tunnel/delivery.ts';
+import { digestContents, digestOf } from '../../protocols/tunnels/tunnel/acts.ts';
+import { weightOf } from '../../protocols/tunnels/tunnel/delivery.ts';
 import { without } from '../handlers/node.ts';
 import { flowName } from './operations.ts';
 import type { Session } from './session.ts';

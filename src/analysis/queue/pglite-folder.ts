@@ -2,11 +2,11 @@
  * The folder of a PGlite queue, which one process uses at a time, enforced by our own lock file.
  *
  * PGlite does not lock out a second process, and concurrent writes destroy the database (electric-sql/pglite issue 709), so the lock
- * is taken before it is opened. A lock whose process is gone has no effect (see node/storage/lock).
+ * is taken before it is opened. A lock whose process is gone has no effect (see live/node/storage/lock).
  */
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { livingOwner, lockFileName, writeLock } from '../../node/storage/lock.ts';
+import { livingOwner, lockFileName, writeLock } from '../../live/node/storage/lock.ts';
 import { QueueRefused } from './address.ts';
 import type { PgliteAddress } from './address.ts';
 

@@ -7,7 +7,7 @@
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
-import { loadSqlite, pragmaOf } from '../../node/storage/sqlite-module.ts';
+import { loadSqlite, pragmaOf } from '../../live/node/storage/sqlite-module.ts';
 
 /** The version of the table below; a database of another one is converted or refused here. */
 export const ledgerVersion = 3;

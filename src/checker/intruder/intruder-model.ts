@@ -1,4 +1,4 @@
-/** A system of real roles whose network is an intruder after Dolev and Yao, as a Model of the checker. See docs/intruder.md. */
+/** A system of real roles whose network is an intruder after Dolev and Yao, as a Model of the checker. See docs/guides/intruder.md. */
 import { propertiesOf } from '../actors/actor-model.ts';
 import { CheckRefused } from '../actors/refused.ts';
 import type { CheckedState } from '../actors/state-layout.ts';

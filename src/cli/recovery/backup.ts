@@ -2,15 +2,15 @@
 import { fromHex } from '../../kernel/bytes.ts';
 import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
 import { backedUp } from '../../kernel/recovery.ts';
-import { describeBackup, writeBackup } from '../../node/storage/backup.ts';
-import type { NodeToBackUp } from '../../node/storage/backup.ts';
-import { variablesOf } from '../../node/storage/encryption.ts';
-import { copyNode, hasRecords } from '../../node/storage/node-copy.ts';
-import { CommandRefused } from '../command-refused.ts';
-import { exitCodes } from '../exit-codes.ts';
+import { describeBackup, writeBackup } from '../../live/node/storage/backup.ts';
+import type { NodeToBackUp } from '../../live/node/storage/backup.ts';
+import { variablesOf } from '../../live/node/storage/encryption.ts';
+import { copyNode, hasRecords } from '../../live/node/storage/node-copy.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { BackupFlags } from '../recovery-commands.ts';
-import type { Surroundings } from '../surroundings.ts';
-import type { Terminal } from '../terminal.ts';
+import type { Surroundings } from '../../terminal/surroundings.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 import { configuredNodes, refusingFiles, withoutRule } from './configured-nodes.ts';
 import type { ConfiguredNode } from './configured-nodes.ts';
 

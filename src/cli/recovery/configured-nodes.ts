@@ -6,17 +6,17 @@ import { toHex } from '../../kernel/bytes.ts';
 import { compareText, parseNodeId } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { RecoveryRule } from '../../kernel/recovery.ts';
-import { NodeFolderRefused } from '../../node/storage/refused.ts';
+import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
-import { configurationsIn } from '../../service/control-addresses.ts';
-import { readNodeConfiguration } from '../../service/node-configuration.ts';
-import type { NodeConfiguration } from '../../service/node-configuration.ts';
-import type { Environment } from '../../service/node-layers.ts';
-import { readRoster } from '../../service/roster.ts';
-import { CommandRefused } from '../command-refused.ts';
+import { configurationsIn } from '../../live/service/control-addresses.ts';
+import { readNodeConfiguration } from '../../live/service/node-configuration.ts';
+import type { NodeConfiguration } from '../../live/service/node-configuration.ts';
+import type { Environment } from '../../live/service/node-layers.ts';
+import { readRoster } from '../../live/service/roster.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
 
 export interface ConfiguredNode {
   readonly node: NodeId;

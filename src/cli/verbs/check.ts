@@ -18,10 +18,10 @@ import type { CheckProgress, CheckRequest } from '../../analysis/check/conduct.t
 import { filesOfCheck } from '../../analysis/check/counterexample-files.ts';
 import { loadModel, valuesText } from '../../analysis/check/load-model.ts';
 import { jsonKind } from '../../report/file-kinds.ts';
-import { exitCodes } from '../exit-codes.ts';
-import { orShippedExample } from '../scenario-names.ts';
-import type { CheckFlags, Surroundings } from '../surroundings.ts';
-import type { Terminal } from '../terminal.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
+import { orShippedExample } from '../../terminal/scenario-names.ts';
+import type { CheckFlags, Surroundings } from '../../terminal/surroundings.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 
 const checkResults: ResultsKind = {
   what: 'a check',

@@ -23,9 +23,9 @@ import type { DataPlaces } from '../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { sha256Node } from '../../platform/sha256.ts';
-import { CommandRefused } from '../command-refused.ts';
-import { exitCodes } from '../exit-codes.ts';
-import type { DataShowFlags, Surroundings } from '../surroundings.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
+import type { DataShowFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { dataWordsOf } from './data-words.ts';
 import { datasetNamed } from './dataset-named.ts';
 

@@ -6,8 +6,8 @@ import { fileEndings, isArrayFile, ownFormats, ownName } from '../../ml/data/own
 import type { OwnFormat } from '../../ml/data/own-options.ts';
 import { imageSideMax } from '../../protocols/data-words.ts';
 import type { ReadingWords } from '../../protocols/data-words.ts';
-import { CommandRefused } from '../command-refused.ts';
-import type { DataShowFlags } from '../surroundings.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import type { DataShowFlags } from '../../terminal/surroundings.ts';
 
 /** A file or folder may be given by any path, with its format before it or without. Throws `CommandRefused`. */
 export function dataWordsOf(given: string, flags: DataShowFlags): { readonly words: ReadingWords; readonly folder: string } {

@@ -14,10 +14,10 @@ import type { KnownDataFile } from '../../scenario/data/data-catalogue.ts';
 import { dataFoldersOf, fetchedDataFolder, splitFolders } from '../../scenario/data/data-folders.ts';
 import { DownloadInterrupted, DownloadRefused } from '../../scenario/data/fetch/download.ts';
 import { fetchDataFile } from '../../scenario/data/fetch/fetch-data.ts';
-import { CommandRefused } from '../command-refused.ts';
-import { exitCodes } from '../exit-codes.ts';
-import type { DataFetchFlags, Surroundings } from '../surroundings.ts';
-import type { Terminal } from '../terminal.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
+import type { DataFetchFlags, Surroundings } from '../../terminal/surroundings.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 import { datasetNamed } from './dataset-named.ts';
 
 /** Lists every data set and whether its files exist. */

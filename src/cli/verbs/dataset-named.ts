@@ -3,7 +3,7 @@ import { datasets, findDataset } from '../../ml/data/datasets.ts';
 import type { DatasetDefinition } from '../../ml/data/datasets.ts';
 import type { OwnOptions } from '../../ml/data/own-options.ts';
 import { nearestWord } from '../../scenario/nearest-word.ts';
-import { CommandRefused } from '../command-refused.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
 
 /** Throws `CommandRefused`. */
 export function datasetNamed(name: string, options?: OwnOptions): DatasetDefinition {

@@ -8,13 +8,13 @@ import type { Content } from '../../deploy/edited-files.ts';
 import { kubernetesFiles, objectName } from '../../deploy/kubernetes-target.ts';
 import type { DeploymentFiles } from '../../deploy/kubernetes-target.ts';
 import { seedsOf } from '../../analysis/study/seeds.ts';
-import { CommandRefused } from '../command-refused.ts';
-import type { DeployFlags, Surroundings } from '../surroundings.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import type { DeployFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { findData, isFromHub } from './deployment-data.ts';
 import {
   imageOf, isOwnRepository, loadForDeployment, pathInImage, refuseForeignFolder, reportDeployment,
-} from './deployment-folder.ts';
-import { changeFolder, readRecord } from './deployment-record.ts';
+} from '../../terminal/deployment-folder.ts';
+import { changeFolder, readRecord } from '../../terminal/deployment-record.ts';
 import { imageContents, isInProject } from './image-contents.ts';
 import type { FoundContents, ImagedScenario } from './image-contents.ts';
 

@@ -9,23 +9,23 @@ import type { RoleDefinition } from '../../actors/define.ts';
 import type { RoleDuties } from '../../actors/system.ts';
 import type { Content } from '../../deploy/edited-files.ts';
 import { objectName } from '../../deploy/kubernetes-target.ts';
-import { deploymentProblems } from '../../service/honoured.ts';
-import { nodeIdsOf } from '../../service/roster.ts';
-import { unappliedKeyNotes } from '../../service/unapplied-keys.ts';
+import { deploymentProblems } from '../../live/service/honoured.ts';
+import { nodeIdsOf } from '../../live/service/roster.ts';
+import { unappliedKeyNotes } from '../../live/service/unapplied-keys.ts';
 import { readText } from '../../scenario/load.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import { withDrawsNamed } from '../../scenario/write.ts';
-import { CommandRefused } from '../command-refused.ts';
-import type { DeployFlags, Surroundings } from '../surroundings.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import type { DeployFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { codeOverrides } from './deployed-code.ts';
 import { dataWordsOf, findData } from './deployment-data.ts';
 import {
   imageOf, isOwnRepository, keepSecretsOutOfGit, loadForDeployment, refuseForeignFolder, reportDeployment,
-} from './deployment-folder.ts';
+} from '../../terminal/deployment-folder.ts';
 import { chooseKeys } from './deployment-keys.ts';
-import { changeFolder, readRecord } from './deployment-record.ts';
+import { changeFolder, readRecord } from '../../terminal/deployment-record.ts';
 import { networkTarget } from './network-targets.ts';
 
 /** A scenario's own role takes the duties of its namesake, unless that has operations: it is then not the same kind of node. */

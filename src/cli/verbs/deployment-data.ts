@@ -10,13 +10,13 @@ import { SectionRefused } from '../../protocols/define.ts';
 import { knownDataFile } from '../../scenario/data/data-catalogue.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { dataFoldersOf, splitFolders } from '../../scenario/data/data-folders.ts';
-import { summaryBytes } from '../../service/data-summary.ts';
-import { needsOf } from '../../service/node-needs.ts';
-import type { LoadedScenario } from '../../service/node-needs.ts';
-import { nodeIdsOf } from '../../service/roster.ts';
-import { CommandRefused } from '../command-refused.ts';
-import type { DeployFlags } from '../surroundings.ts';
-import type { Terminal } from '../terminal.ts';
+import { summaryBytes } from '../../live/service/data-summary.ts';
+import { needsOf } from '../../live/service/node-needs.ts';
+import type { LoadedScenario } from '../../live/service/node-needs.ts';
+import { nodeIdsOf } from '../../live/service/roster.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import type { DeployFlags } from '../../terminal/surroundings.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 
 export interface DataItem {
   /** A file, folder or model, as the scenario names it. */

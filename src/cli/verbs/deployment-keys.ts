@@ -6,14 +6,14 @@ import { siteKeysIn } from '../../deploy/site-keys.ts';
 import type { FoundRoster, KeyHistory } from '../../deploy/site-keys.ts';
 import { fromHex, toHex } from '../../kernel/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { nodeFileNames } from '../../node/storage/node-folder.ts';
+import { nodeFileNames } from '../../live/node/storage/node-folder.ts';
 import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
 import { problemText } from '../../scenario/problems.ts';
-import { keyFileOf, newKey, readKeyFile, saveKeyFiles } from '../../service/key-files.ts';
-import { CommandRefused } from '../command-refused.ts';
-import { contentOf, keepCopy, rosterNamesIn } from './deployment-record.ts';
-import type { DeploymentRecord } from './deployment-record.ts';
+import { keyFileOf, newKey, readKeyFile, saveKeyFiles } from '../../live/service/key-files.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { contentOf, keepCopy, rosterNamesIn } from '../../terminal/deployment-record.ts';
+import type { DeploymentRecord } from '../../terminal/deployment-record.ts';
 
 export interface ChosenKeys {
   readonly publicKeys: ReadonlyMap<NodeId, Uint8Array>;

@@ -11,8 +11,8 @@ import { createRegistry } from '../../scenario/registry.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import { scenarioJsonSchemaText } from '../../scenario/json-schema.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
-import { exitCodes } from '../exit-codes.ts';
-import type { DoctorFlags, Surroundings } from '../surroundings.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
+import type { DoctorFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { checkMachine } from './machine-checks.ts';
 
 /** Answers `--properties` and `--schema`, or checks the machine. */

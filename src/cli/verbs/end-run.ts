@@ -4,12 +4,12 @@ import { printableJson } from '../../kernel/plain-words.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { RunResult } from '../../run/result.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
-import { exitCodes } from '../exit-codes.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
 import { pasteLine } from '../paste-line.ts';
 import { summaryLines } from '../run-summary.ts';
 import { writeStyled } from '../styled-lines.ts';
-import type { RunFlags } from '../surroundings.ts';
-import type { Terminal } from '../terminal.ts';
+import type { RunFlags } from '../../terminal/surroundings.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 import { invalidVerdict, verdictLine } from '../verdict-line.ts';
 
 /** The parts of the command that are needed at its end. */

@@ -10,9 +10,9 @@ import { eventFileName, exportRun } from '../../report/export/export-run.ts';
 import { writeWholePieces } from '../../report/export/write-pieces.ts';
 import { exportKind } from '../../report/file-kinds.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
-import { exitCodes } from '../exit-codes.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
 import { readingLines } from '../paced-lines.ts';
-import type { ExportFlags, Surroundings } from '../surroundings.ts';
+import type { ExportFlags, Surroundings } from '../../terminal/surroundings.ts';
 
 /** Exports a run and gives the exit code. Throws `FolderRefused`. */
 export async function exportStoredRun(run: string, flags: ExportFlags, { terminal, engine }: Surroundings): Promise<number> {

@@ -8,9 +8,9 @@ import type { Loaded } from '../../scenario/load.ts';
 import { openLiveRun, recreate } from '../../run/live/recreate.ts';
 import type { RecordedSource } from '../../run/live/recreate.ts';
 import { recordingName } from '../../simulator/recording.ts';
-import { CommandRefused } from '../command-refused.ts';
-import type { RunFlags } from '../surroundings.ts';
-import type { Terminal } from '../terminal.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import type { RunFlags } from '../../terminal/surroundings.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 
 type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
 type ReadFiles = Extract<DataFiles, { kind: 'read' }>;

@@ -24,11 +24,11 @@ import { MutantHunt, RoleFailsAlready } from '../../analysis/mutation/hunt-mutan
 import type { MutantProgress } from '../../analysis/mutation/hunt-mutants.ts';
 import type { Mutant } from '../../analysis/mutation/mutants.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
-import { CommandRefused } from '../command-refused.ts';
-import { exitCodes } from '../exit-codes.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
 import { memoryOfOneJob, seedsOf } from '../hunt-session.ts';
-import type { HuntFlags, Surroundings } from '../surroundings.ts';
-import type { Terminal } from '../terminal.ts';
+import type { HuntFlags, Surroundings } from '../../terminal/surroundings.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 
 /** Minimum time between two lines of progress. */
 const intervalMs = 1_000;

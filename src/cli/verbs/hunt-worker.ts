@@ -14,12 +14,12 @@ import { workerName } from '../../analysis/queue/link.ts';
 import type { QueueLink } from '../../analysis/queue/link.ts';
 import { Worker } from '../../analysis/queue/worker.ts';
 import type { WorkerEnd } from '../../analysis/queue/worker.ts';
-import { CommandRefused } from '../command-refused.ts';
-import { exitCodes } from '../exit-codes.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
 import { memoryOfOneJob } from '../hunt-session.ts';
 import { queueAddressOf, withQueue } from '../queue-link.ts';
-import type { HuntWorkerFlags, Surroundings } from '../surroundings.ts';
-import type { Terminal } from '../terminal.ts';
+import type { HuntWorkerFlags, Surroundings } from '../../terminal/surroundings.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 
 /** Executes runs for the hunts of a queue. */
 export async function huntWorker(flags: HuntWorkerFlags, { terminal, engine }: Surroundings): Promise<number> {

@@ -19,11 +19,11 @@ import { huntLastLine, huntLines } from '../../report/hunt/text.ts';
 import { refuseForeignFolder, writeFolder } from '../../report/study/files.ts';
 import { Ledger } from '../../analysis/results/ledger.ts';
 import { LedgerRefused } from '../../analysis/results/sqlite.ts';
-import { CommandRefused } from '../command-refused.ts';
-import { exitCodes } from '../exit-codes.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
 import { huntWith } from '../hunt-session.ts';
-import type { HuntFlags, Surroundings } from '../surroundings.ts';
-import type { Terminal } from '../terminal.ts';
+import type { HuntFlags, Surroundings } from '../../terminal/surroundings.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 
 /** Runs a hunt in the given scenarios. */
 export async function hunt(files: readonly string[], flags: HuntFlags, { terminal, engine }: Surroundings): Promise<number> {

@@ -10,14 +10,14 @@ import type { BroughtFile, ImageContents } from '../../deploy/image.ts';
 import { namedProgram } from '../../scenario/programs.ts';
 import { roleFilesOf } from '../../scenario/role-files.ts';
 import { filesNamedBy, isInside, isSecret } from '../../scenario/stored-roles.ts';
-import type { LoadedScenario } from '../../service/node-needs.ts';
-import { CommandRefused } from '../command-refused.ts';
-import type { DeployFlags } from '../surroundings.ts';
+import type { LoadedScenario } from '../../live/service/node-needs.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import type { DeployFlags } from '../../terminal/surroundings.ts';
 import { siblingsOf, trainerPaths } from '../watch/inputs.ts';
 import { isFromHub } from './deployment-data.ts';
 import type { DeploymentData } from './deployment-data.ts';
-import { isOwnRepository, pathInImage } from './deployment-folder.ts';
-import { contentOf } from './deployment-record.ts';
+import { isOwnRepository, pathInImage } from '../../terminal/deployment-folder.ts';
+import { contentOf } from '../../terminal/deployment-record.ts';
 
 export interface ImagedScenario {
   readonly file: string;

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { shellWord } from '../../kernel/plain-words.ts';
-import { CommandRefused } from '../command-refused.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
 
 /** The folder of the running Orrery, built or not. */
 export const packageRoot: string = resolve(fileURLToPath(new URL('../../..', import.meta.url)));

@@ -1,5 +1,5 @@
 /**
- * `orrery init`: writes a project from `templates/common` and one other folder of `templates`.
+ * `orrery init`: writes a project from `assets/templates/common` and one folder beside it.
  *
  * A file that exists is kept. Only package.json, which `npm install` has usually written before, gets the keys that it lacks.
  */
@@ -8,8 +8,8 @@ import { join, relative, resolve, sep } from 'node:path';
 import { assert } from '../../kernel/assert.ts';
 import { shellWord } from '../../kernel/plain-words.ts';
 import { createFile, replaceFile } from '../../platform/whole-file.ts';
-import { CommandRefused } from '../command-refused.ts';
-import type { Surroundings } from '../surroundings.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import type { Surroundings } from '../../terminal/surroundings.ts';
 import { installationFor, manifestFor, packageRoot } from './init-manifest.ts';
 
 export interface InitFlags {
@@ -59,7 +59,7 @@ export function init(given: string, flags: InitFlags, { terminal }: Surroundings
   terminal.words('Next:');
   if (folder !== process.cwd()) terminal.words(`  cd ${shellWord(given)}`);
   for (const line of ['npm install', 'npm test', `npx orrery hunt scenarios/${name}.yaml --seeds 1..100`]) terminal.words(`  ${line}`);
-  terminal.words('The guide is node_modules/orrery/docs/getting-started.md.');
+  terminal.words('The guide is node_modules/orrery/docs/start/getting-started.md.');
   const kept = [...outcomes.values()].filter((outcome) => outcome === 'kept').length;
   terminal.result(`init=done template=${flags.template} written=${outcomes.size - kept} kept=${kept}`);
   return 0;
@@ -88,7 +88,7 @@ function filesOf({ template, withBug }: InitFlags): { readonly name: string; rea
 
 /** A leading `_` of a path stands for a dot, because npm does not pack `.gitignore`. */
 function readTemplate(name: string): Map<string, string> {
-  const folder = join(packageRoot, 'templates', name);
+  const folder = join(packageRoot, 'assets', 'templates', name);
   const entries = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
   return new Map(entries.map((entry) => join(entry.parentPath, entry.name)).sort().map((path) =>
     [relative(folder, path).replaceAll(sep, '/').replace(/^_/u, '.'), readFileSync(path, 'utf8').replaceAll('\r\n', '\n')]));

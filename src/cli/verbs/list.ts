@@ -1,8 +1,8 @@
 /** `orrery list [TEXT]`: prints the scenarios that `run` and `hunt` find by name. */
 import { printableJson } from '../../kernel/plain-words.ts';
-import { exitCodes } from '../exit-codes.ts';
-import { knownScenarios, scenarioRows } from '../scenario-names.ts';
-import type { ListFlags, Surroundings } from '../surroundings.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
+import { knownScenarios, scenarioRows } from '../../terminal/scenario-names.ts';
+import type { ListFlags, Surroundings } from '../../terminal/surroundings.ts';
 
 /** Prints the list and returns the exit code. An empty list is not an error. */
 export async function list(text: string | undefined, { json }: ListFlags, { terminal }: Surroundings): Promise<number> {

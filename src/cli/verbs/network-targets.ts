@@ -18,14 +18,14 @@ import { dataFolderOf, nodePlaces, systemdFiles } from '../../deploy/systemd-tar
 import type { NodeId } from '../../kernel/ids.ts';
 import { keepFileOutOfGit, keepPathsOutOfGit } from '../../platform/git-ignore.ts';
 import { namedProgram } from '../../scenario/programs.ts';
-import { summaryFile } from '../../service/data-summary.ts';
-import { keyFileOf, makeTokenFile, newToken, tokenFile } from '../../service/key-files.ts';
-import { nodeIdsOf } from '../../service/roster.ts';
-import { CommandRefused } from '../command-refused.ts';
-import type { DeployFlags } from '../surroundings.ts';
+import { summaryFile } from '../../live/service/data-summary.ts';
+import { keyFileOf, makeTokenFile, newToken, tokenFile } from '../../live/service/key-files.ts';
+import { nodeIdsOf } from '../../live/service/roster.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import type { DeployFlags } from '../../terminal/surroundings.ts';
 import { isFromHub } from './deployment-data.ts';
 import type { DeploymentData } from './deployment-data.ts';
-import { contentOf } from './deployment-record.ts';
+import { contentOf } from '../../terminal/deployment-record.ts';
 import { imageContents } from './image-contents.ts';
 import type { ImagedScenario } from './image-contents.ts';
 

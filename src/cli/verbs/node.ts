@@ -6,23 +6,23 @@
  */
 import { hostname } from 'node:os';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
-import { loadNode } from '../../service/load-node.ts';
-import type { LoadedNode } from '../../service/load-node.ts';
-import { readNodeConfiguration } from '../../service/node-configuration.ts';
-import type { NodeConfiguration } from '../../service/node-configuration.ts';
-import { NodeLog } from '../../service/node-log.ts';
-import { NodeRefused } from '../../service/node-refused.ts';
-import { readToken } from '../../service/secret-file.ts';
-import { serveNode } from '../../service/serve-node.ts';
-import { spareMemory } from '../../service/spare-memory.ts';
-import { readTraceSettings } from '../../service/trace-settings.ts';
+import { loadNode } from '../../live/service/load-node.ts';
+import type { LoadedNode } from '../../live/service/load-node.ts';
+import { readNodeConfiguration } from '../../live/service/node-configuration.ts';
+import type { NodeConfiguration } from '../../live/service/node-configuration.ts';
+import { NodeLog } from '../../live/service/node-log.ts';
+import { NodeRefused } from '../../live/service/node-refused.ts';
+import { readToken } from '../../live/service/secret-file.ts';
+import { serveNode } from '../../live/service/serve-node.ts';
+import { spareMemory } from '../../live/service/spare-memory.ts';
+import { readTraceSettings } from '../../live/service/trace-settings.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
-import { CommandRefused } from '../command-refused.ts';
-import { exitCodes } from '../exit-codes.ts';
-import type { NodeVerbFlags, Surroundings } from '../surroundings.ts';
-import type { Terminal } from '../terminal.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
+import type { NodeVerbFlags, Surroundings } from '../../terminal/surroundings.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 
 /** Runs the node, and returns the exit code. */
 export async function node({ config, ...flags }: NodeVerbFlags, { terminal }: Surroundings): Promise<number> {

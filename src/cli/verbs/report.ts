@@ -9,9 +9,9 @@ import { writeOwnFiles } from '../../platform/own-files.ts';
 import { pageKind } from '../../report/file-kinds.ts';
 import { huntFailure } from '../../report/hunt/latest-failure.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
-import type { ReportFlags, Surroundings } from '../surroundings.ts';
-import { CommandRefused } from '../command-refused.ts';
-import { exitCodes } from '../exit-codes.ts';
+import type { ReportFlags, Surroundings } from '../../terminal/surroundings.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
 import { failureArguments } from '../latest-failure.ts';
 import { readingLines } from '../paced-lines.ts';
 

@@ -7,8 +7,8 @@ import { namedRun } from '../../run/folder/named-run.ts';
 import { runFiles } from '../../run/folder/place.ts';
 import { storedVerdict } from '../../run/folder/succession.ts';
 import { vocabularyOf } from '../../scenario/registry.ts';
-import { CommandRefused } from '../command-refused.ts';
-import type { LoadedScenario } from '../surroundings.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import type { LoadedScenario } from '../../terminal/surroundings.ts';
 
 /** No path of the machine gets into the scenario, so the trace does not depend on where the folder is. */
 const name = 'earlier-run';

@@ -11,10 +11,10 @@ import { pathLines } from '../../analysis/check/check-text.ts';
 import { loadModel } from '../../analysis/check/load-model.ts';
 import { invalidWalk, walkModel } from '../../analysis/check/walk.ts';
 import type { WalkRequest, WalkSummary } from '../../analysis/check/walk.ts';
-import { CommandRefused } from '../command-refused.ts';
-import { exitCodes } from '../exit-codes.ts';
-import type { RunFlags, Surroundings } from '../surroundings.ts';
-import type { Terminal } from '../terminal.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
+import type { RunFlags, Surroundings } from '../../terminal/surroundings.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 
 /** The default number of steps. */
 const defaultSteps = 50;

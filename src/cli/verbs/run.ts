@@ -15,11 +15,11 @@ import { loadSystems } from '../../scenario/needed-systems.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import { overridesOf } from '../../scenario/switches.ts';
-import { CommandRefused } from '../command-refused.ts';
-import type { Engine } from '../engine.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import type { Engine } from '../../terminal/engine.ts';
 import { pasteLine } from '../paste-line.ts';
 import { ProgressWriter } from '../progress.ts';
-import type { LoadedScenario, RunFlags, Surroundings } from '../surroundings.ts';
+import type { LoadedScenario, RunFlags, Surroundings } from '../../terminal/surroundings.ts';
 import type { LiveRun } from './from-journal.ts';
 import { endInvalid, endRun } from './end-run.ts';
 import type { RunRequest } from './end-run.ts';
@@ -57,7 +57,7 @@ export async function runScenario(file: string, flags: RunFlags, { terminal, eng
   for (const note of loaded.notes) terminal.words(note);
   refuseInapplicableFlags(loaded.scenario.world, flags);
   if (loaded.scenario.world !== 'sim') {
-    const { unappliedKeyNotes } = await import('../../service/unapplied-keys.ts');
+    const { unappliedKeyNotes } = await import('../../live/service/unapplied-keys.ts');
     for (const note of unappliedKeyNotes(loaded, 'run')) terminal.words(note);
   }
   observer?.loaded(loaded);

@@ -24,13 +24,13 @@ import type { Origin } from '../../analysis/shrink/story.ts';
 import { ShrinkingCut } from '../../analysis/shrink/trials.ts';
 import { refuseForeignFile } from '../../platform/own-files.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
-import { CommandRefused } from '../command-refused.ts';
-import type { Engine } from '../engine.ts';
-import { exitCodes } from '../exit-codes.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import type { Engine } from '../../terminal/engine.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
 import { pasteLine } from '../paste-line.ts';
 import { ShrinkProgressWriter } from '../shrink-progress.ts';
-import type { ShrinkFlags, Surroundings } from '../surroundings.ts';
-import type { Terminal } from '../terminal.ts';
+import type { ShrinkFlags, Surroundings } from '../../terminal/surroundings.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 
 /** The result of shrinking in the last line. */
 type End = 'minimal' | 'bounded' | 'unreproduced' | 'interrupted' | 'invalid';

@@ -1,7 +1,7 @@
 /** The start of `orrery run`: finds the file, and runs it as a scenario or as a model, once or after every change. */
-import { CommandRefused } from '../command-refused.ts';
-import { onlyScenario, scenarioFile } from '../scenario-names.ts';
-import type { RunFlags, Surroundings } from '../surroundings.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { onlyScenario, scenarioFile } from '../../terminal/scenario-names.ts';
+import type { RunFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { endInvalid } from './end-run.ts';
 
 /** Returns the exit code. Throws `CommandRefused`. */

@@ -4,20 +4,20 @@
  *
  * Nodes that do not answer are listed on standard error, and the exit code is then that of a failure.
  */
-import { ControlClient } from '../../client/control-client.ts';
-import { NoAnswer, NodeApiError, TryLater, Unauthorized } from '../../client/errors.ts';
+import { ControlClient } from '../../live/client/control-client.ts';
+import { NoAnswer, NodeApiError, TryLater, Unauthorized } from '../../live/client/errors.ts';
 import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
-import { readControlAddresses } from '../../service/control-addresses.ts';
-import type { ControlledPlace } from '../../service/control-addresses.ts';
+import { readControlAddresses } from '../../live/service/control-addresses.ts';
+import type { ControlledPlace } from '../../live/service/control-addresses.ts';
 import { endOfNode } from '../../run/live/ended-node.ts';
-import { readToken } from '../../service/secret-file.ts';
+import { readToken } from '../../live/service/secret-file.ts';
 import { problemText } from '../../scenario/problems.ts';
-import type { NodeStatus } from '../../node/control/answers.ts';
-import type { LifeEnded } from '../../node/host/journal-entry.ts';
-import { CommandRefused } from '../command-refused.ts';
-import { exitCodes } from '../exit-codes.ts';
-import type { StatusFlags, Surroundings } from '../surroundings.ts';
+import type { NodeStatus } from '../../live/node/control/answers.ts';
+import type { LifeEnded } from '../../live/node/host/journal-entry.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
+import type { StatusFlags, Surroundings } from '../../terminal/surroundings.ts';
 
 const patience = { timeoutMs: 5_000, waitMsMax: 2_000 };
 

@@ -18,14 +18,14 @@ import { writeGalleryIndex } from '../../report/study/gallery.ts';
 import { galleryFiles, studyFiles } from '../../report/study/results.ts';
 import { cellLines } from '../../report/study/text.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
-import { CommandRefused } from '../command-refused.ts';
-import { exitCodes } from '../exit-codes.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
 import { studyPasteLine } from '../paste-line.ts';
 import type { PastedStudy } from '../paste-line.ts';
-import type { StudyFlags, Surroundings } from '../surroundings.ts';
+import type { StudyFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { StudySession } from '../study-session.ts';
 import type { Ended } from '../study-session.ts';
-import type { Terminal } from '../terminal.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 
 /** Runs the studies of the given files, one after another. */
 export async function study(files: readonly string[], flags: StudyFlags, { terminal, engine }: Surroundings): Promise<number> {

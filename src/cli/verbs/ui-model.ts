@@ -4,12 +4,12 @@
  * The only line on standard output is the address of the pages.
  */
 import { loadModel } from '../../analysis/check/load-model.ts';
-import { PortRefused } from '../../server/loopback.ts';
-import { serveModel } from '../../server/model-server.ts';
-import { CommandRefused } from '../command-refused.ts';
-import { exitCodes } from '../exit-codes.ts';
-import { interruption } from '../interruption.ts';
-import type { Surroundings, UiFlags } from '../surroundings.ts';
+import { PortRefused } from '../../explorer/loopback.ts';
+import { serveModel } from '../../explorer/model-server.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
+import { interruption } from '../../terminal/interruption.ts';
+import type { Surroundings, UiFlags } from '../../terminal/surroundings.ts';
 
 /** Serves a model's pages and returns the exit code. */
 export async function walkModel(file: string, { set, port }: UiFlags, { terminal }: Surroundings): Promise<number> {

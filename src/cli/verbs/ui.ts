@@ -8,15 +8,15 @@ import { existsSync } from 'node:fs';
 import { namedRun } from '../../run/folder/named-run.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
-import { Explorer } from '../../server/explorer/explorer.ts';
-import { serveExplorer } from '../../server/explorer/explorer-server.ts';
-import { PortRefused } from '../../server/loopback.ts';
-import { pageFiles } from '../../server/page-files.ts';
-import { CommandRefused } from '../command-refused.ts';
-import { exitCodes } from '../exit-codes.ts';
-import { interruption } from '../interruption.ts';
+import { Explorer } from '../../explorer/explorer.ts';
+import { serveExplorer } from '../../explorer/explorer-server.ts';
+import { PortRefused } from '../../explorer/loopback.ts';
+import { pageFiles } from '../../explorer/page-files.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
+import { interruption } from '../../terminal/interruption.ts';
 import { pasteLine } from '../paste-line.ts';
-import type { Surroundings, UiFlags } from '../surroundings.ts';
+import type { Surroundings, UiFlags } from '../../terminal/surroundings.ts';
 import { version } from '../version.ts';
 
 /** Serves the explorer and returns the exit code. Throws `CommandRefused` and `FolderRefused`. */

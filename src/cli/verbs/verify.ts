@@ -1,10 +1,10 @@
 /** `orrery verify`: names each file that differs from a release's signed manifest. */
 import { printable, printableJson } from '../../kernel/plain-words.ts';
-import { ownPackageFolder, verifyRelease } from '../../release/verify.ts';
-import type { Verification } from '../../release/verify.ts';
-import { CommandRefused } from '../command-refused.ts';
-import { exitCodes } from '../exit-codes.ts';
-import type { Terminal } from '../terminal.ts';
+import { ownPackageFolder, verifyRelease } from '../../platform/release/verify.ts';
+import type { Verification } from '../../platform/release/verify.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { exitCodes } from '../../terminal/exit-codes.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 
 export interface VerifyFlags {
   readonly key: string;

@@ -3,8 +3,8 @@ import { parseNodeId } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { nodeIdsOf } from '../../service/roster.ts';
-import { CommandRefused } from '../command-refused.ts';
+import { nodeIdsOf } from '../../live/service/roster.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
 
 /** `text` is `all`, or roles and nodes separated by commas. Throws `CommandRefused`. */
 export function webGpuNodes(text: string, { world, nodes }: ResolvedScenario): NodeId[] {

@@ -11,7 +11,7 @@ import { namedProgram, programOf } from '../../scenario/programs.ts';
 import { openScenario } from '../../scenario/resolve.ts';
 import { plainValue } from '../../scenario/source.ts';
 import { filesNamedBy, isInside, sourceRoot } from '../../scenario/stored-roles.ts';
-import type { LoadedScenario } from '../surroundings.ts';
+import type { LoadedScenario } from '../../terminal/surroundings.ts';
 
 /** Whether a path is source code or configuration, which a trainer does not write. */
 export const isSource = (path: string): boolean => /\.(?:[cm]?[jt]s|py|sh|jl|r|rb|lua|toml|ya?ml)$/iu.test(path);

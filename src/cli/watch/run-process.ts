@@ -2,9 +2,9 @@
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { engine } from '../built-in-engine.ts';
 import { exitCodeOf } from '../main.ts';
-import type { RunFlags, RunObserver } from '../surroundings.ts';
-import { processTerminal } from '../terminal.ts';
-import type { Terminal } from '../terminal.ts';
+import type { RunFlags, RunObserver } from '../../terminal/surroundings.ts';
+import { processTerminal } from '../../terminal/terminal.ts';
+import type { Terminal } from '../../terminal/terminal.ts';
 import { startRun } from '../verbs/start-run.ts';
 import { dataPaths, followImports, isSource, namedModules, siblingsOf, trainerPaths } from './inputs.ts';
 import type { RunMessage } from './watch.ts';

@@ -1,4 +1,4 @@
-/** WebAssembly of assembly/compression.ts in base64, written by `npm run assembly`. */
+/** WebAssembly of tools/assembly/compression.ts in base64, written by `npm run assembly`. */
 export const compressionKernels = [
   'AGFzbQEAAAABJgVgA39/fwBgBX9/fX9/AGAGf39/f39/AX9gAn9/AX9gBH9/fX8AAg8BA2VudgZtZW1vcnkCAAADBwYAAQIDBAAHVgcVZ3JlYXRlc3RNYWduaXR1ZGVC',
   'aXRzAAMIcXVhbnRpc2UAAQpkZXF1YW50aXNlAAQIbGlzdEZyb20AAgNhZGQABQhzdWJ0cmFjdAAABm1lbW9yeQIACrYHBjwAIAAgAkECdGohAgNAIAAgAkkEQCAAIAD9',

@@ -1,4 +1,4 @@
-/** WebAssembly of assembly/integers.ts in base64, written by `npm run assembly`. */
+/** WebAssembly of tools/assembly/integers.ts in base64, written by `npm run assembly`. */
 export const integerKernels = [
   'AGFzbQEAAAABSQhgAAF/YAV/f39/fwBgBH9/f38AYAV/f39/fwF/YAN/f38AYAZ/f39/f38Bf2AJf39/f39/f39/AGAMf39/f39/f39/f39/AX8CDwEDZW52Bm1lbW9y',
   'eQIAAAMWFQEBAgIDBQQGAwcAAAAAAAAAAAAABAY4C38BQQALfwFBAAt/AUEAC38BQQALfwFBAAt/AUEAC38BQQALfwFBAAt/AUEAC38BQQALfwFBAAsHbwoLZWxlbWVu',

@@ -1,4 +1,4 @@
-/** The kernels of assembly/integers.ts, and the memory in which they work. Addresses count bytes. */
+/** The kernels of tools/assembly/integers.ts, and the memory in which they work. Addresses count bytes. */
 import { integerKernels } from './integer-kernels.ts';
 
 /** An operation's number is its index. */

@@ -1,4 +1,4 @@
-/** WebAssembly of assembly/packing.ts in base64, written by `npm run assembly`. */
+/** WebAssembly of tools/assembly/packing.ts in base64, written by `npm run assembly`. */
 export const packingKernels = [
   'AGFzbQEAAAABEgJgBX9/fH9/AGAFf398f38BfwIPAQNlbnYGbWVtb3J5AgAAAwMCAAEHGgMEcGFjawABBnVucGFjawAABm1lbW9yeQIACtwDAqwBAgR+A38gACABQQN0',
   'aiEBA0AgACABSQRAQgEgAy0AACIKrYZCAX0iCEIBfEIBhyEGQgAhBSAAQYAEaiILIAEgASALSxshCwNAIAAgC0kEQCAFIAQgCUEDdmopAwAgCUEHca2HIAiDIAaFIAZ9',

@@ -1,4 +1,4 @@
-/** The kernels of assembly/packing.ts. A sum of any length passes through their memory in strips. */
+/** The kernels of tools/assembly/packing.ts. A sum of any length passes through their memory in strips. */
 import { packingKernels } from './packing-kernels.ts';
 
 /** 64 fields of any width fill whole words, so only the last block of a sum may need padding. */

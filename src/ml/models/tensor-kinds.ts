@@ -1,5 +1,5 @@
 /**
- * What a training may do to each kind of tensor (docs/models.md). Every way of training ends a step with `settleTensors`.
+ * What a training may do to each kind of tensor (docs/learning/models.md). Every way of training ends a step with `settleTensors`.
  *
  * A tensor with `trainable: false` and no kind may be frozen or a statistic. It is treated in a way that is right for both: it
  * travels exactly, moves only where workers move it, and is not released under differential privacy.

@@ -24,7 +24,7 @@ import type { LoadedModel, Objective } from '../training/objective.ts';
 
 /** The most rows that are computed at once. */
 export const chunkRows = 128;
-/** Sizes of assembly/clipping.ts. */
+/** Sizes of tools/assembly/clipping.ts. */
 const [entryBytes, stripBytes] = [16, 128];
 
 /** The factor of a row's gradient. It throws if the squared norm is not finite. */

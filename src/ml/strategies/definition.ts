@@ -2,7 +2,7 @@
  * What a strategy is: pure functions that run before and after a worker's training, and at the server's step.
  *
  * Every vector has one number for each parameter of the model. A function gets copies, which it may change. The built-in
- * strategies (built-in.ts) and those of a user's file have this one form; docs/strategies.md is its manual.
+ * strategies (built-in.ts) and those of a user's file have this one form; docs/learning/strategies.md is its manual.
  */
 import type { optimizerNames } from '../training/optimizer.ts';
 

@@ -1,4 +1,4 @@
-/** WebAssembly of assembly/clipping.ts in base64, written by `npm run assembly`. */
+/** WebAssembly of tools/assembly/clipping.ts in base64, written by `npm run assembly`. */
 export const clippingKernels = [
   'AGFzbQEAAAABMgZgAn9/AXxgAn9/AGAEf398fwBgBH9/f3wAYAt/f39/f39/f39/fwBgB39/f39/f38AAg8BA2VudgZtZW1vcnkCAAADBwYAAQIDBAUHYwcLc3F1YXJl',
   'ZE5vcm0AAA9hZGREZW5zZVNxdWFyZXMABRBhZGRPdXRlclByb2R1Y3RzAAQKYWRkV2lkZW5lZAADCXJvdW5kU3VtcwABCm5hcnJvd1N1bXMAAgZtZW1vcnkCAAq7CwbN',

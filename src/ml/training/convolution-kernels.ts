@@ -1,4 +1,4 @@
-/** WebAssembly of assembly/convolution.ts in base64, written by `npm run assembly`. */
+/** WebAssembly of tools/assembly/convolution.ts in base64, written by `npm run assembly`. */
 export const convolutionKernels = [
   'AGFzbQEAAAABKANgC39/f39/f39/f39/AGAOf39/f39/f39/f39/f38AYAV/f39/fQACDwEDZW52Bm1lbW9yeQIAAAMFBAABAAIHNAQIY29udm9sdmUAAgxjb252b2x2',
   'ZUJhY2sAAQ1hcHBseUdyYWRpZW50AAMGbWVtb3J5AgAKwxAEjQUCC3sCfyAAIAFqIQADQCAAIAMoAgBqIhYgAmohFyALIBb9CQIAIhMgBf0ABAAiFP3mAf3kASELIA8g',

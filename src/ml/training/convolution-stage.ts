@@ -1,4 +1,4 @@
-/** One convolution of the cnn with its pooling and ReLU, set up in the memory of the kernels (assembly/convolution.ts). */
+/** One convolution of the cnn with its pooling and ReLU, set up in the memory of the kernels (tools/assembly/convolution.ts). */
 import { filterSide, stageOutput, valuesOf } from '../models/convolution-shape.ts';
 import type { ImageShape } from '../models/convolution-shape.ts';
 import type { LayerTensors } from '../models/network.ts';

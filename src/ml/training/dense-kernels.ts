@@ -1,4 +1,4 @@
-/** WebAssembly of assembly/dense-network.ts in base64, written by `npm run assembly`. */
+/** WebAssembly of tools/assembly/dense-network.ts in base64, written by `npm run assembly`. */
 export const denseKernels = [
   'AGFzbQEAAAABZQpgBH9/f38AYAl/f39/f39/f38AYAN/f38AYAd/f39/f39/AGAIf39/f39/f38AYAt/f39/f39/f31/fwBgBn9/f39/fQBgCH9/f39/f399AGAJf39/',
   'f39/f399AGAFf39/f30AAg8BA2VudgZtZW1vcnkCAAADDAsAAQIDBAAFBgcICQd0CghtdWx0aXBseQAEDG11bHRpcGx5Um93cwADD211bHRpcGx5Q29sdW1ucwABCGFj',

@@ -17,7 +17,7 @@ export type Windows = [channels: number, plane: number, windows: number, places:
 type Filtering = [input: number, ...Windows, weights: number, filters: number, patch: number, slice: number];
 type Activation = (input: number, output: number, slopes: number, bytes: number) => void;
 
-/** The functions of assembly/layers.ts. */
+/** The functions of tools/assembly/layers.ts. */
 interface LayerKernels extends Record<'elu' | 'gelu' | 'silu' | 'sigmoid' | 'tanh', Activation> {
   sumRows(matrix: number, rows: number, line: number, into: number): void;
   multiplyEach(left: number, right: number, into: number, bytes: number): void;
@@ -40,7 +40,7 @@ interface LayerKernels extends Record<'elu' | 'gelu' | 'silu' | 'sigmoid' | 'tan
 
 type DenseGradient = [gradient: number, line: number, samples: number, count: number, outputs: number, inputs: number];
 
-/** The functions of assembly/clipping.ts. */
+/** The functions of tools/assembly/clipping.ts. */
 interface ClippingKernels {
   squaredNorm(vector: number, count: number): number;
   addDenseSquares(...given: [...DenseGradient, squares: number]): void;
@@ -50,7 +50,7 @@ interface ClippingKernels {
   narrowSums(sums: number, count: number, factor: number, into: number): void;
 }
 
-/** The functions of assembly/. Addresses and lengths are in bytes; the other sizes are element counts. */
+/** The functions of tools/assembly/. Addresses and lengths are in bytes; the other sizes are element counts. */
 export interface Kernels extends LayerKernels, ClippingKernels {
   multiply(left: number, leftRow: number, leftStep: number, right: number, into: number, rows: number, inner: number, line: number): void;
   multiplyRows(weights: number, samples: number, panel: number, into: number, outputs: number, inputs: number, line: number): void;

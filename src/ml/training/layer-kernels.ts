@@ -1,4 +1,4 @@
-/** WebAssembly of assembly/layers.ts in base64, written by `npm run assembly`. */
+/** WebAssembly of tools/assembly/layers.ts in base64, written by `npm run assembly`. */
 export const layerKernels = [
   'AGFzbQEAAAABYQlgBH9/f38AYAV/f39/fwBgCX9/f39/f39/fwBgCH9/f39/f39/AGAHf39/f39/fwBgBX9/f399AGAPf39/f39/f39/f39/f39/AGAMf39/f39/f39/',
   'f39/AGAEf39/fAACDwEDZW52Bm1lbW9yeQIAAAMYFwEEAgMAAAMBAAADBAUCAgABAAYHAAgAB8cBEwdzdW1Sb3dzAAUMbXVsdGlwbHlFYWNoAA8GZmlsdGVyABMKZmls',

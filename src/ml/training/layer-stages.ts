@@ -1,4 +1,4 @@
-/** The forward and backward pass of each kind of layer, over the kernels. assembly/layers.ts says how a batch is laid out. */
+/** The forward and backward pass of each kind of layer, over the kernels. tools/assembly/layers.ts says how a batch is laid out. */
 import { present } from '../../kernel/assert.ts';
 import type { LayerKind } from '../models/layer-words.ts';
 import { sizeOf } from '../models/layers.ts';

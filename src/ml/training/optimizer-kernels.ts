@@ -1,4 +1,4 @@
-/** WebAssembly of assembly/optimizers.ts in base64, written by `npm run assembly`. */
+/** WebAssembly of tools/assembly/optimizers.ts in base64, written by `npm run assembly`. */
 export const optimizerKernels = [
   'AGFzbQEAAAABJQRgBn9/f399fQBgCX9/f39/fX19fQBgBH9/f30AYAV/f39/fQACDwEDZW52Bm1lbW9yeQIAAAMFBAABAgMHOQUJYWRkU2NhbGVkAAILYWRkRGlzdGFu',
   'Y2UAAwdzdGVwU2dkAAAIc3RlcEFkYW0AAQZtZW1vcnkCAAr5AwSEAQICfwN7IAT9EyEIIAX9EyEJA0AgAyAGSwRAIAIgBmoiB/0ABAAgCf3mASABIAZq/QAEAP3kASIK',

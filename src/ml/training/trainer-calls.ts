@@ -1,4 +1,4 @@
-/** Training and evaluation by a trainer process: the requests of docs/trainers.md, and the checks of its replies. */
+/** Training and evaluation by a trainer process: the requests of docs/learning/trainers.md, and the checks of its replies. */
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';

@@ -1,7 +1,7 @@
 /** The keys and values of one sequence in one block, in pages that sequences hand on to each other (Kwon et al. 2023, PagedAttention). */
 import { assert } from '../../kernel/assert.ts';
 
-/** As in `remember` and `attend` of assembly/transformer.ts. */
+/** As in `remember` and `attend` of tools/assembly/transformer.ts. */
 export const pageTokens = 32;
 
 export interface PagePool {

@@ -7,7 +7,7 @@ import { transformerKernels } from './transformer-kernels.ts';
 
 type Product = (w: number, rows: number, columns: number, x: number, notes: number, tokens: number, y: number, spread: number) => void;
 
-/** The exports of assembly/transformer.ts. Addresses and lines count bytes. */
+/** The exports of tools/assembly/transformer.ts. Addresses and lines count bytes. */
 type Kernels = {
   prepare(x: number, columns: number, tokens: number, levels: number, into: number, notes: number): void;
   multiplyFloats: Product;

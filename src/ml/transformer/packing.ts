@@ -1,5 +1,5 @@
 /**
- * Weights in the order in which the kernels of assembly/transformer.ts read them, rounded to a precision.
+ * Weights in the order in which the kernels of tools/assembly/transformer.ts read them, rounded to a precision.
  *
  * The rows of a matrix lie in panels, column by column, so that each output is one sum in the order of the columns, for one token as for
  * many. All numbers are little-endian.

@@ -1,4 +1,4 @@
-/** WebAssembly of assembly/transformer.ts in base64, written by `npm run assembly`. */
+/** WebAssembly of tools/assembly/transformer.ts in base64, written by `npm run assembly`. */
 export const transformerKernels = [
   'AGFzbQEAAAABTQlgBX9/f39/AGADf39/AGAEf39/fwBgCH9/f39/f39/AGAHf39/f39/fwBgBn9/f39/fwBgBn9/f31/fwBgCH9/f39/fX9/AGACf38AAg8BA2VudgZt',
   'ZW1vcnkCAAADEA8AAAECBQYHAwQEAgAIAwEHhQEMB3ByZXBhcmUABQ5tdWx0aXBseUZsb2F0cwAJDG11bHRpcGx5SW50OAAID211bHRpcGx5VGVybmFyeQAHCW5vcm1h',

@@ -220,7 +220,7 @@ const gelu = elementwise(() => `
   let tail = density * t * (0.31938153 + t * (-0.356563782 + t * (1.781477937 + t * (-1.821255978 + t * 1.330274429))));
   let below = select(tail, 1.0 - tail, x > 0); let y = x * below; let slope = below + x * density;`);
 
-/** The mask of `drawMask` in assembly/layers.ts, whose counter runs through the samples of each value, padding included. */
+/** The mask of `drawMask` in tools/assembly/layers.ts, whose counter runs through the samples of each value, padding included. */
 const dropout = elementwise(({ layer: { fraction = 0 }, draw }) => `
   let columns = (now.samples + ${columnsAtOnce - 1}) / ${columnsAtOnce} * ${columnsAtOnce};
   var bits = (${draw()} + at * columns + sample) * 0x9e3779b9u;

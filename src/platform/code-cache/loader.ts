@@ -1,5 +1,5 @@
 /**
- * Loads the modules of Orrery, and of its largest libraries, from stored bytecode (docs/internals.md#start-up).
+ * Loads the modules of Orrery, and of its largest libraries, from stored bytecode (docs/project/internals.md#start-up).
  *
  * Node loads all other modules, a user's included. Where one of those imports a module of this loader, it gets a
  * facade with the same exports, so that each module is evaluated once. Import this file before any other of Orrery.

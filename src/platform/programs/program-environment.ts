@@ -1,7 +1,7 @@
 /** The environment variables that a user's program inherits. */
 
 const withheld: readonly RegExp[] = [
-  // A node tunes the allocator to save memory (service/node-environment), which slows down PyTorch.
+  // A node tunes the allocator to save memory (live/service/node-environment), which slows down PyTorch.
   /^MALLOC_/u,
   // Orrery's secrets, and the paths to them.
   /^ORRERY_(?:NODE_(?!ID$|ROLE$|INDEX$)|PEER$|CHAIN$)/u,

@@ -1,5 +1,5 @@
 /**
- * One process of a user's program, and the framing of its protocol (docs/trainers.md).
+ * One process of a user's program, and the framing of its protocol (docs/learning/trainers.md).
  *
  * The process leads a group of its own, so that its children end with it. Every way in which it fails becomes the answer of
  * the call under way, and ends the process: after a broken frame nothing that it writes can be placed.

@@ -10,7 +10,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { updateBytes } from '../../ml/tasks/compressed-updates.ts';
 import { BlobRefSchema, CountSchema, defineMessage } from '../define.ts';
 import type { MessageDefinition } from '../define.ts';
-import { lengthOf } from '../learner/options.ts';
+import { lengthOf } from '../learning/learner/options.ts';
 import { asynchronousOptionsOf, formOf } from './options.ts';
 
 /** Worker: I want a model to train on. `after` is the last assignment that I have finished or given up, or 0. */

@@ -10,13 +10,13 @@ import type { UpdateForm } from '../../ml/tasks/compressed-updates.ts';
 import { between, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
 import { notWith } from '../idle-keys.ts';
-import { learnerOptionsOf, learnerSection, learnerWords } from '../learner/options.ts';
-import type { LearnerOptions } from '../learner/options.ts';
+import { learnerOptionsOf, learnerSection, learnerWords } from '../learning/learner/options.ts';
+import type { LearnerOptions } from '../learning/learner/options.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
-import { aggregationAdvice, aggregationModules, aggregationWords, prepareAggregation, ruleOf } from '../training/aggregation.ts';
-import { idleRuleKeys } from '../training/idle-keys.ts';
-import { prepareStrategy, strategyAdvice, strategyModules, strategyWords } from '../training/strategy.ts';
-import type { StrategyOptions } from '../training/strategy.ts';
+import { aggregationAdvice, aggregationModules, aggregationWords, prepareAggregation, ruleOf } from '../learning/training/aggregation.ts';
+import { idleRuleKeys } from '../learning/training/idle-keys.ts';
+import { prepareStrategy, strategyAdvice, strategyModules, strategyWords } from '../learning/training/strategy.ts';
+import type { StrategyOptions } from '../learning/training/strategy.ts';
 
 /** Each update of a buffer has a record on the server's disk. */
 export const bufferMax = 1_000;

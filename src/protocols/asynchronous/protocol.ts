@@ -1,6 +1,6 @@
 /** Learning without rounds: workers train at their own pace, and one server applies their updates in buffers. */
 import { defineProtocol } from '../define.ts';
-import { learnerMeasures, learnerOutcome, learnerRecords } from '../learner/observations.ts';
+import { learnerMeasures, learnerOutcome, learnerRecords } from '../learning/learner/observations.ts';
 import { asynchronousInvariants, asynchronousPhrases } from './invariants.ts';
 import { asynchronousMessages } from './messages.ts';
 import { asynchronousSection } from './options.ts';

@@ -5,12 +5,12 @@
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema, DigestSchema } from '../define.ts';
-import { headerDigest, HeaderSchema, setDigest } from '../ledger/blocks.ts';
-import type { Header } from '../ledger/blocks.ts';
-import { isValidCertificate } from '../simplex/signatures.ts';
-import type { VoteScheme } from '../simplex/signatures.ts';
-import { CertificateSchema, ValidatorSetSchema } from '../simplex/votes.ts';
-import type { Certificate, Digest, ValidatorSet } from '../simplex/votes.ts';
+import { headerDigest, HeaderSchema, setDigest } from './ledger/blocks.ts';
+import type { Header } from './ledger/blocks.ts';
+import { isValidCertificate } from './simplex/signatures.ts';
+import type { VoteScheme } from './simplex/signatures.ts';
+import { CertificateSchema, ValidatorSetSchema } from './simplex/votes.ts';
+import type { Certificate, Digest, ValidatorSet } from './simplex/votes.ts';
 
 /** A header with its finalization. If it ends an epoch, it is a *handover*, and `next` is the set that the header names. */
 export type Head = { readonly header: Header; readonly certificate: Certificate; readonly next: ValidatorSet | null };

@@ -1,4 +1,4 @@
-/** Properties of storing and syncing. Those of consensus are in protocols/simplex, and those of money in protocols/ledger. */
+/** Properties of storing and syncing. Those of consensus are in protocols/chain/simplex, and those of money in protocols/chain/ledger. */
 import type { NodeId } from '../../kernel/ids.ts';
 import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
 import type { Fact, Property } from '../../kernel/properties.ts';

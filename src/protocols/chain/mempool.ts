@@ -7,8 +7,8 @@
 import { equalBytes } from '../../kernel/bytes.ts';
 import { toBigInt } from '../../kernel/integers.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
-import { transactionId, transactionSize } from '../ledger/transactions.ts';
-import type { Transaction } from '../ledger/transactions.ts';
+import { transactionId, transactionSize } from './ledger/transactions.ts';
+import type { Transaction } from './ledger/transactions.ts';
 
 /** A transaction's nonce is less than this far ahead of its account's, so a sender always has room to fill a gap. */
 const pendingPerSenderMax = 64;

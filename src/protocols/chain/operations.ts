@@ -2,11 +2,11 @@
 import * as Schema from 'effect/Schema';
 import type { Value } from '../../kernel/codec.ts';
 import { CountSchema, DigestSchema, NodeIdSchema } from '../define.ts';
-import { BlockSchema, HeaderSchema } from '../ledger/blocks.ts';
-import { StateProofSchema } from '../ledger/state-tree.ts';
-import { TransactionSchema } from '../ledger/transactions.ts';
-import { schemeNames } from '../simplex/signatures.ts';
-import { CertificateSchema, SignatureSchema, VoteKeySchema } from '../simplex/votes.ts';
+import { BlockSchema, HeaderSchema } from './ledger/blocks.ts';
+import { StateProofSchema } from './ledger/state-tree.ts';
+import { TransactionSchema } from './ledger/transactions.ts';
+import { schemeNames } from './simplex/signatures.ts';
+import { CertificateSchema, SignatureSchema, VoteKeySchema } from './simplex/votes.ts';
 import { CheckpointSchema, HeadSchema } from './heads.ts';
 import { StateKeySchema } from './messages.ts';
 

@@ -9,10 +9,10 @@ import { defineAct } from '../../crypto/acts.ts';
 import type { ActContext } from '../../crypto/acts.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Block } from '../ledger/blocks.ts';
-import { possessionBytes } from '../ledger/transactions.ts';
-import { areConflicting, ballotBytes, isSameBallot, viewMax } from '../simplex/votes.ts';
-import type { Ballot, Certificate, SignedBallot } from '../simplex/votes.ts';
+import type { Block } from './ledger/blocks.ts';
+import { possessionBytes } from './ledger/transactions.ts';
+import { areConflicting, ballotBytes, isSameBallot, viewMax } from './simplex/votes.ts';
+import type { Ballot, Certificate, SignedBallot } from './simplex/votes.ts';
 import { handleOf, secretOf, trustIn } from './acts.ts';
 import type { OfCopy } from './acts.ts';
 

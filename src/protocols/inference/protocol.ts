@@ -1,4 +1,4 @@
-/** The protocol of inference: clients generate tokens on servers that each hold some layers. docs/inference.md describes it. */
+/** The protocol of inference: clients generate tokens on servers that each hold some layers. docs/systems/inference/README.md describes it. */
 import { defineProtocol } from '../define.ts';
 import { inferenceInvariants, inferencePhrases } from './invariants.ts';
 import { inferenceMessages } from './messages.ts';

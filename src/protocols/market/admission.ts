@@ -1,7 +1,7 @@
 /** What a new worker's identity costs beside stake: a ticket, whose target ASERT lowers while workers join faster than planned. */
-import { digestOf } from '../ledger/blocks.ts';
-import type { Digest } from '../simplex/votes.ts';
-import { asertTarget, ticketDigest } from '../work-proof/difficulty.ts';
+import { digestOf } from '../chain/ledger/blocks.ts';
+import type { Digest } from '../chain/simplex/votes.ts';
+import { asertTarget, ticketDigest } from './work-proof/difficulty.ts';
 import type { Books } from './books.ts';
 import type { CallOf } from './calls.ts';
 import { admissionKey, beaconKey } from './entries.ts';

@@ -8,11 +8,11 @@
 import { compareText } from '../../kernel/ids.ts';
 import { compareUnsigned } from '../../kernel/integers.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
-import { isLess, least, minus, plus, shareOf, sumOf, wholeBps } from '../ledger/amounts.ts';
-import { digestOf } from '../ledger/blocks.ts';
-import { supplyKey } from '../ledger/entries.ts';
-import type { Digest } from '../simplex/votes.ts';
-import { segmentCount } from '../work-proof/terms.ts';
+import { isLess, least, minus, plus, shareOf, sumOf, wholeBps } from '../chain/ledger/amounts.ts';
+import { digestOf } from '../chain/ledger/blocks.ts';
+import { supplyKey } from '../chain/ledger/entries.ts';
+import type { Digest } from '../chain/simplex/votes.ts';
+import { segmentCount } from './work-proof/terms.ts';
 import type { Books, Handler } from './books.ts';
 import { drawBelow, drawDistinct } from './draws.ts';
 import { beaconKey, candidatesKey, undrawnKey } from './entries.ts';

@@ -1,11 +1,11 @@
 /** The market while a block is executed, and the bookkeeping that all its rules share. */
 import type { Unsigned } from '../../kernel/integers.ts';
-import { minus, plus, shareOf } from '../ledger/amounts.ts';
-import type { Draft, Refusal } from '../ledger/draft.ts';
-import type { Key } from '../ledger/entries.ts';
-import { moveReputation } from '../ledger/reputation.ts';
-import type { Digest } from '../simplex/votes.ts';
-import type { Terms } from '../work-proof/terms.ts';
+import { minus, plus, shareOf } from '../chain/ledger/amounts.ts';
+import type { Draft, Refusal } from '../chain/ledger/draft.ts';
+import type { Key } from '../chain/ledger/entries.ts';
+import { moveReputation } from '../chain/ledger/reputation.ts';
+import type { Digest } from '../chain/simplex/votes.ts';
+import type { Terms } from './work-proof/terms.ts';
 import type { CallOf, Calls } from './calls.ts';
 import { marketJobKey, memberKey, rosterKey } from './entries.ts';
 import type { Admission, Candidate, JobStatus, MarketJob, Member, Standing } from './entries.ts';

@@ -3,11 +3,11 @@ import * as Schema from 'effect/Schema';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
 import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../define.ts';
-import { AmountSchema } from '../ledger/amounts.ts';
+import { AmountSchema } from '../chain/ledger/amounts.ts';
 import { Consent } from '../personal-data/consent.ts';
 import { Name } from '../personal-data/documents.ts';
-import type { Digest } from '../simplex/votes.ts';
-import type { Terms } from '../work-proof/terms.ts';
+import type { Digest } from '../chain/simplex/votes.ts';
+import type { Terms } from './work-proof/terms.ts';
 import { gasMax, samplesMax } from './parameters.ts';
 
 export const stepsMax = 1 << 20;

@@ -1,5 +1,5 @@
 /** Consents on the ledger. The ledger has no clock, so a grant ends at a height, and a worker checks the manifest's retention itself. */
-import type { Refusal } from '../ledger/draft.ts';
+import type { Refusal } from '../chain/ledger/draft.ts';
 import { isConsent } from '../personal-data/consent.ts';
 import type { Books, Handler } from './books.ts';
 import { consentKey } from './entries.ts';

@@ -5,7 +5,7 @@
  *
  * Every doubt favours the cheater. Probation, the ban, the sponsor's own checks and the price of withholding a secret are not counted.
  */
-import { wholeBps } from '../ledger/amounts.ts';
+import { wholeBps } from '../chain/ledger/amounts.ts';
 import { marketParameterRules } from './parameters.ts';
 import type { MarketParameters } from './parameters.ts';
 

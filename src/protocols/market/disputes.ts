@@ -7,11 +7,11 @@
 import { concatBytes } from '../../kernel/bytes.ts';
 import { checkedScale } from '../../kernel/integers.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
-import { least, minus, shareOf } from '../ledger/amounts.ts';
-import { digestOf } from '../ledger/blocks.ts';
-import type { Digest } from '../simplex/votes.ts';
-import { witnessBytesMax } from '../work-proof/referee.ts';
-import { segmentOf, stateDigest } from '../work-proof/terms.ts';
+import { least, minus, shareOf } from '../chain/ledger/amounts.ts';
+import { digestOf } from '../chain/ledger/blocks.ts';
+import type { Digest } from '../chain/simplex/votes.ts';
+import { witnessBytesMax } from './work-proof/referee.ts';
+import { segmentOf, stateDigest } from './work-proof/terms.ts';
 import type { Books, Handler } from './books.ts';
 import { partBytes } from './calls.ts';
 import type { Calls } from './calls.ts';

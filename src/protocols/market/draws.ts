@@ -1,7 +1,7 @@
 /** Draws from a seed that all validators share. A seed has 256 bits, so a remainder of it is as good as uniform. */
 import { toBigInt } from '../../kernel/integers.ts';
-import { digestOf } from '../ledger/blocks.ts';
-import type { Digest } from '../simplex/votes.ts';
+import { digestOf } from '../chain/ledger/blocks.ts';
+import type { Digest } from '../chain/simplex/votes.ts';
 import type { Candidate } from './entries.ts';
 
 export const drawBelow = (seed: Digest, purpose: string, bound: bigint): bigint =>

@@ -1,7 +1,7 @@
 /** What the market expects of an account, read from the entries that any light client can prove, and the calls that follow from them. */
-import type { Digest } from '../simplex/votes.ts';
-import { checkpointProof } from '../work-proof/commitments.ts';
-import type { Span } from '../work-proof/terms.ts';
+import type { Digest } from '../chain/simplex/votes.ts';
+import { checkpointProof } from './work-proof/commitments.ts';
+import type { Span } from './work-proof/terms.ts';
 import { chunkBytes, partBytes } from './calls.ts';
 import type { CallOf, Opened } from './calls.ts';
 import { hasEnded } from './entries.ts';

@@ -1,12 +1,12 @@
 /** The market's keys in the ledger's state, and the types of their values. A deadline is the last block that takes a move. */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
-import { digestOf } from '../ledger/blocks.ts';
-import type { Key } from '../ledger/entries.ts';
+import { digestOf } from '../chain/ledger/blocks.ts';
+import type { Key } from '../chain/ledger/entries.ts';
 import type { Consent } from '../personal-data/consent.ts';
 import { prefixing } from '../remembered.ts';
-import type { Digest } from '../simplex/votes.ts';
-import type { Span, Terms } from '../work-proof/terms.ts';
+import type { Digest } from '../chain/simplex/votes.ts';
+import type { Span, Terms } from './work-proof/terms.ts';
 import type { MarketParameters } from './parameters.ts';
 
 export type EndStatus = 'settled' | 'expired' | 'cancelled' | 'failed';

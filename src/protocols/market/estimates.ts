@@ -1,7 +1,7 @@
 /** What a job will cost, before it is drafted. The amounts come from the arithmetic that the ledger uses. */
 import { checkedAdd, checkedScale, fromBigInt, toBigInt } from '../../kernel/integers.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
-import { isLess, minus } from '../ledger/amounts.ts';
+import { isLess, minus } from '../chain/ledger/amounts.ts';
 import { nextBaseFee } from './base-fee.ts';
 import type { MarketParameters } from './parameters.ts';
 import { auditPayFor, depositFor, escrowOf, payOf, stakeFor, stepsFor, unitsOf } from './prices.ts';

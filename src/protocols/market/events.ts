@@ -1,7 +1,7 @@
 /** What blocks report of the market. Like the ledger's other events, each is observed with its `height` and `index`. */
 import * as Schema from 'effect/Schema';
 import { CountSchema as Count, DigestSchema as Digest, NodeIdSchema as Node } from '../define.ts';
-import { AmountSchema as Amount } from '../ledger/amounts.ts';
+import { AmountSchema as Amount } from '../chain/ledger/amounts.ts';
 import { marketParameterNames } from './parameters.ts';
 import type { MarketParameterName } from './parameters.ts';
 

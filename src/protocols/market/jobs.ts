@@ -1,6 +1,6 @@
 /** A job's beginning and end: its draft, its escrow, the base fee, and the refund. */
 import { checkedScale, fromBigInt, toBigInt } from '../../kernel/integers.ts';
-import { isLess, plus } from '../ledger/amounts.ts';
+import { isLess, plus } from '../chain/ledger/amounts.ts';
 import { nextBaseFee } from './base-fee.ts';
 import { Books } from './books.ts';
 import type { Handler } from './books.ts';

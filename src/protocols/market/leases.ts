@@ -1,7 +1,7 @@
 /** A lease from its commitment to the end of its review. */
-import type { Digest } from '../simplex/votes.ts';
-import { isCheckpoint } from '../work-proof/commitments.ts';
-import { segmentCount } from '../work-proof/terms.ts';
+import type { Digest } from '../chain/simplex/votes.ts';
+import { isCheckpoint } from './work-proof/commitments.ts';
+import { segmentCount } from './work-proof/terms.ts';
 import type { Books, Handler } from './books.ts';
 import type { Opened } from './calls.ts';
 import { repetitionBlocks } from './duties.ts';

@@ -1,7 +1,7 @@
 /** Workers and auditors: how they join, change their settings, and leave. */
 import type { Unsigned } from '../../kernel/integers.ts';
-import { isLess, plus } from '../ledger/amounts.ts';
-import type { Refusal } from '../ledger/draft.ts';
+import { isLess, plus } from '../chain/ledger/amounts.ts';
+import type { Refusal } from '../chain/ledger/draft.ts';
 import { admit } from './admission.ts';
 import type { Books, Handler } from './books.ts';
 import type { CallOf } from './calls.ts';

@@ -1,11 +1,11 @@
 /** Matches jobs with workers. A worker risks nothing until it accepts, so it fetches the job's data first. */
 import { toBigInt } from '../../kernel/integers.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
-import { isLess, minus } from '../ledger/amounts.ts';
-import { digestOf } from '../ledger/blocks.ts';
-import { reputationKey } from '../ledger/entries.ts';
-import { decayed, reputationMax } from '../ledger/reputation.ts';
-import { stateLimits } from '../ledger/state-tree.ts';
+import { isLess, minus } from '../chain/ledger/amounts.ts';
+import { digestOf } from '../chain/ledger/blocks.ts';
+import { reputationKey } from '../chain/ledger/entries.ts';
+import { decayed, reputationMax } from '../chain/ledger/reputation.ts';
+import { stateLimits } from '../chain/ledger/state-tree.ts';
 import type { Books, Handler } from './books.ts';
 import type { Calls } from './calls.ts';
 import { consentRefusal } from './consents.ts';

@@ -1,5 +1,5 @@
 /** The parameters of a market. They keep their genesis values, because the genesis is where cheating is checked to be a loss. */
-import { wholeBps } from '../ledger/amounts.ts';
+import { wholeBps } from '../chain/ledger/amounts.ts';
 
 const count = (usual: number, min: number, max: number, about: string) => ({ usual, min, max, about });
 const blocks = (usual: number, about: string) => count(usual, 1, 1_000_000, about);

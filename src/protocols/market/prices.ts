@@ -1,8 +1,8 @@
 /** What a job, a lease and a dispute cost. The ledger, the estimates and the participants share this arithmetic. */
 import { checkedAdd, checkedScale, fromBigInt, toBigInt } from '../../kernel/integers.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
-import { isLess, minus, shareOf, wholeBps } from '../ledger/amounts.ts';
-import type { Span } from '../work-proof/terms.ts';
+import { isLess, minus, shareOf, wholeBps } from '../chain/ledger/amounts.ts';
+import type { Span } from './work-proof/terms.ts';
 import type { MarketJob } from './entries.ts';
 import type { MarketParameters } from './parameters.ts';
 

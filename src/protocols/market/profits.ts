@@ -6,8 +6,8 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { toBigInt } from '../../kernel/integers.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
-import type { Events } from '../ledger/events.ts';
-import type { Digest } from '../simplex/votes.ts';
+import type { Events } from '../chain/ledger/events.ts';
+import type { Digest } from '../chain/simplex/votes.ts';
 import type { Side, Strategy } from './strategies.ts';
 
 export type Effort = 'training' | 'opening' | 'check' | 'dispute' | 'ticket';

@@ -1,10 +1,10 @@
 /** The market as a part of the ledger: its genesis, its calls, and the end of a block. A ledger without the entry `market` has none. */
 import type { Value } from '../../kernel/codec.ts';
-import { digestOf } from '../ledger/blocks.ts';
-import type { Draft, Refusal } from '../ledger/draft.ts';
-import type { Digest } from '../simplex/votes.ts';
-import { meetsTarget } from '../work-proof/difficulty.ts';
-import { refereeStep } from '../work-proof/referee.ts';
+import { digestOf } from '../chain/ledger/blocks.ts';
+import type { Draft, Refusal } from '../chain/ledger/draft.ts';
+import type { Digest } from '../chain/simplex/votes.ts';
+import { meetsTarget } from './work-proof/difficulty.ts';
+import { refereeStep } from './work-proof/referee.ts';
 import { renewTicketSeed, ticketTarget } from './admission.ts';
 import { advanceBeacon, giveSecret } from './beacon.ts';
 import { Books } from './books.ts';

@@ -1,7 +1,7 @@
 /** How a lease ends: it is paid by its steps, or its worker loses stake. Either way the rest of the job passes on. */
 import type { Unsigned } from '../../kernel/integers.ts';
-import { least, minus, plus, shareOf } from '../ledger/amounts.ts';
-import { moveReputation } from '../ledger/reputation.ts';
+import { least, minus, plus, shareOf } from '../chain/ledger/amounts.ts';
+import { moveReputation } from '../chain/ledger/reputation.ts';
 import type { Books } from './books.ts';
 import { undrawnKey, uploadsKey, witnessKey } from './entries.ts';
 import type { Lease, MarketJob } from './entries.ts';

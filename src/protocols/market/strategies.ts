@@ -1,8 +1,8 @@
 /** The strategies of the market's participants, as decisions from plain values. Each is honest in all that it does not decide here. */
 import { equalBytes } from '../../kernel/bytes.ts';
-import { segmentCount, segmentOf } from '../work-proof/terms.ts';
-import type { Span, Work } from '../work-proof/terms.ts';
-import { stateAfter } from '../work-proof/training.ts';
+import { segmentCount, segmentOf } from './work-proof/terms.ts';
+import type { Span, Work } from './work-proof/terms.ts';
+import { stateAfter } from './work-proof/training.ts';
 import { slotsMax } from './calls.ts';
 import type { Challenge } from './entries.ts';
 import type { MarketParameters } from './parameters.ts';

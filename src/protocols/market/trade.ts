@@ -1,7 +1,7 @@
 /** Refuses a scenario in whose market no job could be done, and warns of one that may not show what its author expects. */
 import { makeNodeId } from '../../kernel/ids.ts';
 import { SectionRefused } from '../define.ts';
-import type { LedgerOptions } from '../ledger/plan.ts';
+import type { LedgerOptions } from '../chain/ledger/plan.ts';
 import type { MarketParameters } from './parameters.ts';
 import { escrowOf, payOf, stakeFor, unitsOf } from './prices.ts';
 import { tokensOf } from './profits.ts';

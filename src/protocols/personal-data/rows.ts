@@ -19,7 +19,7 @@ import { openText } from '../../ml/data/table/text.ts';
 import { categoryText, isMissing, isWeaklyMissing, quoted, visibleText, writtenNumber } from '../../ml/data/table/values.ts';
 import type { Decimal } from '../../ml/data/table/values.ts';
 import { ownOptionsOf } from '../data-words.ts';
-import { loadParts } from '../training/data.ts';
+import { loadParts } from '../learning/training/data.ts';
 import type { PrepareInput } from '../define.ts';
 
 /** How a scenario's data set encodes a row. */

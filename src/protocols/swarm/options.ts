@@ -6,16 +6,16 @@ import { isNeverSent, isStatistic, untrainedTensorsOf } from '../../ml/models/te
 import { scalesUpdates } from '../../ml/rules/untrained-tensors.ts';
 import { localStepsMax } from '../../ml/tasks/task-inputs.ts';
 import { momentsOf } from '../../ml/training/optimizer.ts';
-import { allReduceSettingsOf, allReduceWords } from '../all-reduce/options.ts';
-import type { AllReduceSettings } from '../all-reduce/options.ts';
+import { allReduceSettingsOf, allReduceWords } from './all-reduce/options.ts';
+import type { AllReduceSettings } from './all-reduce/options.ts';
 import { between, SectionRefused } from '../define.ts';
 import { idleIf, onlyWith } from '../idle-keys.ts';
-import { learnerOptionsOf, learnerSection, learnerWords, lengthOf } from '../learner/options.ts';
-import type { LearnerOptions } from '../learner/options.ts';
-import { groupSizeMax } from '../matchmaking/messages.ts';
-import { checkGroupSizes, matchmakingWords } from '../matchmaking/options.ts';
+import { learnerOptionsOf, learnerSection, learnerWords, lengthOf } from '../learning/learner/options.ts';
+import type { LearnerOptions } from '../learning/learner/options.ts';
+import { groupSizeMax } from './matchmaking/messages.ts';
+import { checkGroupSizes, matchmakingWords } from './matchmaking/options.ts';
 import { BitsPerSecond, described, DurationUs, withDefault } from '../quantities.ts';
-import { idleRuleKeys } from '../training/idle-keys.ts';
+import { idleRuleKeys } from '../learning/training/idle-keys.ts';
 import { stepsFactorMax } from './rules.ts';
 
 const key = <S extends Schema.Top>(schema: S, fallback: S['Encoded'], about: string) => described(withDefault(schema, fallback), about);

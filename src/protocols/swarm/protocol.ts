@@ -1,6 +1,6 @@
-/** The protocol of a swarm: peers train one model without a server. docs/swarm.md describes it. */
+/** The protocol of a swarm: peers train one model without a server. docs/systems/swarm/README.md describes it. */
 import { defineProtocol } from '../define.ts';
-import { learnerMeasures, learnerOutcome, learnerRecords } from '../learner/observations.ts';
+import { learnerMeasures, learnerOutcome, learnerRecords } from '../learning/learner/observations.ts';
 import { swarmInvariants, swarmPhrases } from './invariants.ts';
 import { swarmMessages } from './messages.ts';
 import { swarmSection } from './options.ts';

@@ -7,7 +7,7 @@
  * whose messages never end would otherwise be one trace.
  */
 import { printableJson } from '../../kernel/plain-words.ts';
-import { attributesOf, scope } from '../../node/telemetry/otlp-span.ts';
+import { attributesOf, scope } from '../../live/node/telemetry/otlp-span.ts';
 import { inputWords, observationWords, timerWords } from '../../analysis/explain/step-words.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
@@ -39,7 +39,7 @@ interface Span extends Pick<TracedStep, 'mark' | 'cause'> {
 
 const traceOf = ({ note }: StepMark): Trace | undefined => note as Trace | undefined;
 
-/** The prefix of each value of a span. A test compares the result with the spans of live nodes (node/telemetry/otlp-span). */
+/** The prefix of each value of a span. A test compares the result with the spans of live nodes (live/node/telemetry/otlp-span). */
 const before = literals({
   spanId: '","spanId":"',
   parent: '","parentSpanId":"',

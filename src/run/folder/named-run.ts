@@ -1,7 +1,7 @@
 /** Resolves the run that a command's argument names. */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { isOfOtherMachine } from '../../node/storage/lock.ts';
+import { isOfOtherMachine } from '../../live/node/storage/lock.ts';
 import { latestPath, recoverKilled } from './place.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { followLink } from './links.ts';

@@ -8,7 +8,7 @@
 import { existsSync, lstatSync, mkdirSync, readdirSync, readlinkSync, renameSync, rmSync, rmdirSync, writeFileSync } from 'node:fs';
 import type { Stats } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { livingOwner, lockFileName, writeLock } from '../../node/storage/lock.ts';
+import { livingOwner, lockFileName, writeLock } from '../../live/node/storage/lock.ts';
 import { againFrom, finishKilled } from './killed.ts';
 import { rolesFolder } from '../../scenario/stored-roles.ts';
 import { nextProgress } from './progress-file.ts';

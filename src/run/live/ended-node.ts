@@ -1,9 +1,9 @@
 /** How the last incarnation of a node ended, read from its folder: a node that has finished has no control server to say so. */
-import { livingOwner } from '../../node/storage/lock.ts';
-import { JournalRefused } from '../../node/storage/refused.ts';
-import { countLives, journalBytes } from '../../node/storage/journals.ts';
-import type { LifeEnded } from '../../node/host/journal-entry.ts';
-import { entriesOf } from '../../node/storage/merged-journals.ts';
+import { livingOwner } from '../../live/node/storage/lock.ts';
+import { JournalRefused } from '../../live/node/storage/refused.ts';
+import { countLives, journalBytes } from '../../live/node/storage/journals.ts';
+import type { LifeEnded } from '../../live/node/host/journal-entry.ts';
+import { entriesOf } from '../../live/node/storage/merged-journals.ts';
 
 /** A longer journal takes too long to read for one line of status. */
 const journalBytesMax = 64 * 1_048_576;

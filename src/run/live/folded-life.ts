@@ -14,8 +14,8 @@ import { firstDifferingPath, partAt, valueText } from '../../judge/first-differe
 import type { Value } from '../../kernel/codec.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
 import type { Timer } from '../../host/timers.ts';
-import type { InputTaken, JournalEntry, LifeBegun } from '../../node/host/journal-entry.ts';
-import { NodeJournal } from '../../node/host/node-journal.ts';
+import type { InputTaken, JournalEntry, LifeBegun } from '../../live/node/host/journal-entry.ts';
+import { NodeJournal } from '../../live/node/host/node-journal.ts';
 
 /** Called for each command of an actor except `record`, with the generation of a timer or the frame of a message. */
 export type HearCommand = (command: StepCommand, generation: number, frame: Frame | undefined) => void;

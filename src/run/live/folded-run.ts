@@ -14,10 +14,10 @@ import { encode } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { InputTaken, LifeBegun } from '../../node/host/journal-entry.ts';
+import type { InputTaken, LifeBegun } from '../../live/node/host/journal-entry.ts';
 import { FoldedLife } from './folded-life.ts';
 import type { HearCommand } from './folded-life.ts';
-import type { PlacedEntry } from '../../node/storage/merged-journals.ts';
+import type { PlacedEntry } from '../../live/node/storage/merged-journals.ts';
 
 export type HearCommandOf = (life: Pick<PlacedEntry, 'node' | 'incarnation'>, ...heard: Parameters<HearCommand>) => void;
 

@@ -8,13 +8,13 @@ import { present } from '../../kernel/assert.ts';
 import type { BlobStore } from '../../kernel/blobs.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
-import { NodeFolderRefused } from '../../node/storage/refused.ts';
-import type { NodeOrder, NodeReport, Standing } from '../../node/host/orders.ts';
-import { keepingBestModel } from '../../service/best-model.ts';
-import { beginLife } from '../../service/life.ts';
-import type { Life, LifeOptions } from '../../service/life.ts';
-import { castOf } from '../../service/live-network.ts';
-import type { LiveNetwork } from '../../service/live-network.ts';
+import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
+import type { NodeOrder, NodeReport, Standing } from '../../live/node/host/orders.ts';
+import { keepingBestModel } from '../../live/service/best-model.ts';
+import { beginLife } from '../../live/service/life.ts';
+import type { Life, LifeOptions } from '../../live/service/life.ts';
+import { castOf } from '../../live/service/live-network.ts';
+import type { LiveNetwork } from '../../live/service/live-network.ts';
 
 export interface LocalLauncherOptions {
   readonly network: LiveNetwork;

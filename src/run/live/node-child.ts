@@ -4,8 +4,8 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { guardProcess } from '../../platform/guard.ts';
 import { forkOwn, ownModule } from '../../platform/own-processes.ts';
 import { forwardLogs } from '../../platform/user-logs.ts';
-import { lastLinesMax, withLastLines } from '../../service/last-lines.ts';
-import { nodeEnvironment } from '../../service/node-environment.ts';
+import { lastLinesMax, withLastLines } from '../../live/service/last-lines.ts';
+import { nodeEnvironment } from '../../live/service/node-environment.ts';
 import type { FromNodeProcess, ToNodeProcess } from './process-messages.ts';
 
 /** The end of what a process wrote, kept to be shown when it fails. */

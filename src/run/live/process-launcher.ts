@@ -10,7 +10,7 @@ import { present } from '../../kernel/assert.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
-import type { NodeOrder, Standing } from '../../node/host/orders.ts';
+import type { NodeOrder, Standing } from '../../live/node/host/orders.ts';
 import { NodeChild } from './node-child.ts';
 import type { FromNodeProcess } from './process-messages.ts';
 

@@ -1,6 +1,6 @@
 /** Messages between a run and the processes of its nodes, over Node's IPC channel to a forked child. */
 import type { NodeId } from '../../kernel/ids.ts';
-import type { NodeOrder, NodeReport, Standing } from '../../node/host/orders.ts';
+import type { NodeOrder, NodeReport, Standing } from '../../live/node/host/orders.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { NodeVitals } from './vitals.ts';
 

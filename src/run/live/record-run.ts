@@ -22,8 +22,8 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { FoldedRun } from './folded-run.ts';
 import type { HearCommandOf } from './folded-run.ts';
-import { mergedJournals } from '../../node/storage/merged-journals.ts';
-import type { PlacedEntry } from '../../node/storage/merged-journals.ts';
+import { mergedJournals } from '../../live/node/storage/merged-journals.ts';
+import type { PlacedEntry } from '../../live/node/storage/merged-journals.ts';
 import { LifeInRecording } from './recorded-life.ts';
 
 /** An incarnation that was killed, and the moment at which the next one began. */

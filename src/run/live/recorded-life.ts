@@ -7,7 +7,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Input, InputEvent, Message } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { InputTaken } from '../../node/host/journal-entry.ts';
+import type { InputTaken } from '../../live/node/host/journal-entry.ts';
 import { peerOfEvent, sourceOfEvent, sourceOfFrame, sourceOfSave, sourceOfTask, sourceOfTimer } from '../../simulator/recording.ts';
 import type { RecordedInput, RecordedLife, UnheardInput } from '../../simulator/recording.ts';
 

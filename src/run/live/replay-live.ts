@@ -17,8 +17,8 @@ import { BlobStore } from '../../kernel/blobs.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { seedKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { JournalRefused } from '../../node/storage/refused.ts';
-import type { InputTaken } from '../../node/host/journal-entry.ts';
+import { JournalRefused } from '../../live/node/storage/refused.ts';
+import type { InputTaken } from '../../live/node/host/journal-entry.ts';
 import { TracedInputs } from '../traced-input.ts';
 import type { OpenRun } from '../folder/open.ts';
 import { nodesFolder, runFiles } from '../folder/place.ts';
@@ -33,11 +33,11 @@ import { problemText } from '../../scenario/problems.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { FoldedRun } from './folded-run.ts';
-import { castOf } from '../../service/live-network.ts';
-import type { Casting } from '../../service/live-network.ts';
-import { journaledNodes, mergedJournals } from '../../node/storage/merged-journals.ts';
-import type { JournalEnded, PlacedEntry } from '../../node/storage/merged-journals.ts';
-import { readRoster } from '../../service/roster.ts';
+import { castOf } from '../../live/service/live-network.ts';
+import type { Casting } from '../../live/service/live-network.ts';
+import { journaledNodes, mergedJournals } from '../../live/node/storage/merged-journals.ts';
+import type { JournalEnded, PlacedEntry } from '../../live/node/storage/merged-journals.ts';
+import { readRoster } from '../../live/service/roster.ts';
 
 /** Folds a stored live run. Throws `FolderRefused` if something needed for the comparison is missing. */
 export async function replayLive(

@@ -13,10 +13,10 @@ import type { Message } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { InjectorEvent } from './fault-injection/fault-injector.ts';
-import type { FrameSent, InputTaken, JournalEntry, StepName } from '../../node/host/journal-entry.ts';
+import type { FrameSent, InputTaken, JournalEntry, StepName } from '../../live/node/host/journal-entry.ts';
 import { Recorder } from '../../simulator/recorder.ts';
 import type { Counters, Watcher } from '../../simulator/recorder.ts';
-import type { PlacedEntry } from '../../node/storage/merged-journals.ts';
+import type { PlacedEntry } from '../../live/node/storage/merged-journals.ts';
 
 /** What the report needs of a frame's identity; its draws were made while it was sent. */
 type Named = Pick<Frame, 'from' | 'incarnation' | 'to' | 'kind' | 'key' | 'occurrence'>;

@@ -5,8 +5,8 @@ import * as Schema from 'effect/Schema';
 import { encode } from '../../kernel/codec.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { JournalEntry } from '../../node/host/journal-entry.ts';
-import type { NodeWatcher } from '../../node/host/watcher.ts';
+import type { JournalEntry } from '../../live/node/host/journal-entry.ts';
+import type { NodeWatcher } from '../../live/node/host/watcher.ts';
 import { collectGarbage } from '../../platform/memory.ts';
 
 const Measured = Schema.NullOr(Schema.Finite);

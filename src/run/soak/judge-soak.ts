@@ -3,7 +3,7 @@ import type { SystemDefinition } from '../../actors/system.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { FolderRefused } from '../../platform/refused.ts';
-import { nodeIdsOf } from '../../service/roster.ts';
+import { nodeIdsOf } from '../../live/service/roster.ts';
 import { networkFolder, readLines, readPlan } from './soak-files.ts';
 import type { SoakPlan } from './soak-files.ts';
 import { readHistory, workParts } from './soak-properties.ts';

@@ -7,8 +7,8 @@ import { decode, encode } from '../../../src/kernel/codec.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
 import { primitivesNode } from '../../../src/platform/primitives.ts';
 import type { Snapshot } from '../../../src/protocols/chain/validator-acts.ts';
-import { voteCast } from '../../../src/protocols/simplex/messages.ts';
-import { ballotBytes, nullifyBallot } from '../../../src/protocols/simplex/votes.ts';
+import { voteCast } from '../../../src/protocols/chain/simplex/messages.ts';
+import { ballotBytes, nullifyBallot } from '../../../src/protocols/chain/simplex/votes.ts';
 import { accountOf, Cluster, node } from '../../support/validator-cluster.ts';
 
 const sections = (chain = {}, ledger = {}) =>

@@ -1,8 +1,8 @@
 /** What a block costs in messages and in virtual time. */
 import { expect, test } from 'vitest';
-import { hopsOfBlocks, messagesOfBlock } from '../../../bench/consensus.ts';
-import { observedRun } from '../../../bench/scenario-runs.ts';
-import { spreadOf } from '../../../bench/spread.ts';
+import { hopsOfBlocks, messagesOfBlock } from '../../../tools/bench/consensus.ts';
+import { observedRun } from '../../../tools/bench/scenario-runs.ts';
+import { spreadOf } from '../../../tools/bench/spread.ts';
 
 test.each([4, 7])('%i validators send at most (n − 1)(2n + 1) proposals and votes a block, and 2n(n − 1) certificates', async (n) => {
   const { votes, certificates } = await messagesOfBlock(n);

@@ -1,11 +1,11 @@
 /** A validator under bad input, and the operations of its owner. Signatures are real, and every step is taken twice. */
 import { describe, expect, test } from 'vitest';
-import { headerDigest } from '../../../src/protocols/ledger/blocks.ts';
-import { accountKey } from '../../../src/protocols/ledger/entries.ts';
-import { buildBlock } from '../../../src/protocols/ledger/execution.ts';
-import { verifyProof } from '../../../src/protocols/ledger/state-tree.ts';
-import { blockProposed, certified, voteCast } from '../../../src/protocols/simplex/messages.ts';
-import { nullifyBallot } from '../../../src/protocols/simplex/votes.ts';
+import { headerDigest } from '../../../src/protocols/chain/ledger/blocks.ts';
+import { accountKey } from '../../../src/protocols/chain/ledger/entries.ts';
+import { buildBlock } from '../../../src/protocols/chain/ledger/execution.ts';
+import { verifyProof } from '../../../src/protocols/chain/ledger/state-tree.ts';
+import { blockProposed, certified, voteCast } from '../../../src/protocols/chain/simplex/messages.ts';
+import { nullifyBallot } from '../../../src/protocols/chain/simplex/votes.ts';
 import { accountOf, Cluster, node } from '../../support/validator-cluster.ts';
 
 const transfer = (amount = 5) => ({ type: 'transfer', to: accountOf('bob'), amount }) as const;

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { noteAnswer } from '../../../src/actors/inference/receipts/client.ts';
 import { startTranscript } from '../../../src/protocols/inference/transcript.ts';
-import { Pair, server } from '../../protocols/receipts/pair.ts';
+import { Pair, server } from '../../protocols/inference/receipts/pair.ts';
 
 it.each([
   ['true tokens', [12, 13, 14], 1],

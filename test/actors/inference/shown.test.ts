@@ -9,7 +9,7 @@ import { isPrintable } from '../../../src/kernel/plain-words.ts';
 import { inferenceRecords } from '../../../src/protocols/inference/observations.ts';
 import { DeviceReadings } from '../../../src/report/run-tables/device-readings.ts';
 import { alignedLines, recordsOf } from '../../../src/report/table.ts';
-import { ShownReplay } from '../../../src/server/explorer/view-api.ts';
+import { ShownReplay } from '../../../src/explorer/view-api.ts';
 
 type Told = readonly [seconds: number, node: string, kind: string, data: ValueMap];
 

@@ -1,7 +1,7 @@
 /** An aggregator that follows: what it offers to the leader, what it believes, and what it witnesses. */
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../../src/kernel/contract.ts';
-import type { Evidence } from '../../../src/protocols/round-commit/messages.ts';
+import type { Evidence } from '../../../src/protocols/learning/round-commit/messages.ts';
 import type { SignedFrame } from '../../../src/protocols/signed-frames.ts';
 import { combineFingerprints } from '../../../src/ml/merging/fingerprint.ts';
 import { signedFrame } from '../../support/signatures.ts';

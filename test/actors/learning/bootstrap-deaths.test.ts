@@ -4,7 +4,7 @@ import { bootstrap } from '../../../src/actors/learning/bootstrap.ts';
 import { act, defineRole } from '../../../src/actors/define.ts';
 import type { Fault, FaultEffect, Selection } from '../../../src/faults/faults.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
-import { bootstrapsAgree } from '../../../src/protocols/membership/agreement.ts';
+import { bootstrapsAgree } from '../../../src/protocols/learning/membership/agreement.ts';
 import { simulate } from '../../support/simulate.ts';
 import type { Simulated, Simulation } from '../../support/simulate.ts';
 import { variants } from '../../support/training-stories.ts';

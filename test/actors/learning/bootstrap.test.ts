@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { bootstrap } from '../../../src/actors/learning/bootstrap.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
-import { viewDigest } from '../../../src/protocols/membership/view-digest.ts';
+import { viewDigest } from '../../../src/protocols/learning/membership/view-digest.ts';
 import { SteppedActor } from '../../support/stepped-actor.ts';
 import { configurationWith, emptyDisk } from './configurations.ts';
 

@@ -1,7 +1,7 @@
 /** How a committee divides its workers, and who takes them over. */
 import { describe, expect, it } from 'vitest';
 import type { FaultEffect } from '../../../src/faults/faults.ts';
-import { workersOf } from '../../../src/protocols/work-sharing/rules.ts';
+import { workersOf } from '../../../src/protocols/learning/work-sharing/rules.ts';
 import type { Simulated } from '../../support/simulate.ts';
 import {
   attendances, committeeOfFive, expectOneModelARound, expectPassing, fault, ids, inRound, nodes, serverAndWitness, theLeader,

@@ -6,8 +6,8 @@
 import { describe, expect, it } from 'vitest';
 import { combineFingerprints } from '../../../src/ml/merging/fingerprint.ts';
 import type { VoteRecord } from '../../../src/protocols/raft/disk-records.ts';
-import type { Evidence } from '../../../src/protocols/round-commit/messages.ts';
-import { workersOf } from '../../../src/protocols/work-sharing/rules.ts';
+import type { Evidence } from '../../../src/protocols/learning/round-commit/messages.ts';
+import { workersOf } from '../../../src/protocols/learning/work-sharing/rules.ts';
 import { blobNamed } from '../../support/stepped-actor.ts';
 import { SteppedAggregator } from '../../support/stepped-aggregator.ts';
 import { configurationWith } from './configurations.ts';

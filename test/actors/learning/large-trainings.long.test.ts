@@ -1,7 +1,7 @@
 /** Trainings with more workers than a frame can name: lists travel as blobs. */
 import { expect, it } from 'vitest';
 import type { Message } from '../../../src/kernel/contract.ts';
-import { workersPerFrameMax } from '../../../src/protocols/round-commit/sizes.ts';
+import { workersPerFrameMax } from '../../../src/protocols/learning/round-commit/sizes.ts';
 import type { Simulation } from '../../support/simulate.ts';
 import { workersThatSay } from '../../support/spoiled-workers.ts';
 import {

@@ -14,8 +14,8 @@ import { lookAround } from '../../../src/actors/learning/aggregator/watching.ts'
 import type { RoleAction } from '../../../src/actors/define.ts';
 import { mapRows, rowOf } from '../../../src/actors/learning/roster.ts';
 import { present } from '../../../src/kernel/assert.ts';
-import { roundCommitProtocol } from '../../../src/protocols/round-commit/protocol.ts';
-import { restoreMember } from '../../../src/protocols/round-commit/committee.ts';
+import { roundCommitProtocol } from '../../../src/protocols/learning/round-commit/protocol.ts';
+import { restoreMember } from '../../../src/protocols/learning/round-commit/committee.ts';
 import { altered, deedOf, withActions } from '../../support/altered-actions.ts';
 import { runChaos } from '../../support/chaos-run.ts';
 import { simulate } from '../../support/simulate.ts';

@@ -1,4 +1,4 @@
-/** Strategies in whole runs: under faults, against adversaries, and as docs/strategies.md writes them. */
+/** Strategies in whole runs: under faults, against adversaries, and as docs/learning/strategies.md writes them. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -31,9 +31,9 @@ it.each([
   }
 });
 
-const manual = readFileSync(new URL('../../../docs/strategies.md', import.meta.url), 'utf8');
+const manual = readFileSync(new URL('../../../docs/learning/strategies.md', import.meta.url), 'utf8');
 const blocks = (language: string): string[] => manual.split(`\`\`\`${language}\n`).slice(1).map((rest) => rest.split('```')[0]!);
-const source = new URL('../../../src/protocols/training/strategy.ts', import.meta.url).href;
+const source = new URL('../../../src/protocols/learning/training/strategy.ts', import.meta.url).href;
 const example = blocks('ts')[0]!.replace('orrery/protocols/training/strategy', source);
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));

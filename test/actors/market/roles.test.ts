@@ -1,8 +1,8 @@
 /** The parties on a real validator. The shipped scenarios show cheating and disputes. */
 import { expect, test } from 'vitest';
-import { jobFrom } from '../../../src/protocols/market-exchange/tasks.ts';
-import { stateDigest } from '../../../src/protocols/work-proof/terms.ts';
-import { stateAfter } from '../../../src/protocols/work-proof/training.ts';
+import { jobFrom } from '../../../src/protocols/market/exchange/tasks.ts';
+import { stateDigest } from '../../../src/protocols/market/work-proof/terms.ts';
+import { stateAfter } from '../../../src/protocols/market/work-proof/training.ts';
 import { story } from './stories.ts';
 
 const { work, state } = jobFrom({ kind: 'surrogate', seed: 1, steps: 4, stepGas: 100_000, batch: 1, hidden: 1, rate: 1 }, undefined);

@@ -44,7 +44,7 @@ test.each(['requester', 'provider', 'auditor'])('the role %s finishes a dispute 
 });
 
 test('the first scenario of the manual passes', async () => {
-  const [manual, seed] = [readFileSync(new URL('../../../docs/market-roles.md', import.meta.url), 'utf8'), drawSeed()];
+  const [manual, seed] = [readFileSync(new URL('../../../docs/systems/market/roles.md', import.meta.url), 'utf8'), drawSeed()];
   expect((await runScenario(/```yaml\n([^`]*)```/u.exec(manual)![1]!, { seed, records: [] })).findings, `seed ${seed}`).toEqual([]);
 });
 

@@ -10,9 +10,9 @@ import { peerWith } from '../../../src/actors/peers/peer.ts';
 import type { ActContext } from '../../../src/crypto/acts.ts';
 import { toHex } from '../../../src/kernel/bytes.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
-import type { Inbox } from '../../../src/protocols/chat/store.ts';
-import { scenarioKeys } from '../../../src/protocols/handshake/identity.ts';
-import { chatModes } from '../../../src/protocols/sessions/contacts.ts';
+import type { Inbox } from '../../../src/protocols/peers/chat/store.ts';
+import { scenarioKeys } from '../../../src/protocols/peers/handshake/identity.ts';
+import { chatModes } from '../../../src/protocols/peers/sessions/contacts.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
 import type { ScenarioRun } from '../../../src/testing/run-scenario.ts';
 import { numbersPart } from '../../support/peer-network.ts';
@@ -95,7 +95,7 @@ test('a group goes on without a member whose vault has rotted', async () => {
   expect([run.findings, countOf(run, 'chat-member-gone')]).toEqual([[], 2]);
 });
 
-const example = /```yaml\n(.*?)```/su.exec(readFileSync(new URL('../../../docs/chat.md', import.meta.url), 'utf8'))![1]!;
+const example = /```yaml\n(.*?)```/su.exec(readFileSync(new URL('../../../docs/systems/peers/chat.md', import.meta.url), 'utf8'))![1]!;
 
 test("the manual's example runs", async () => {
   const run = await runScenario(example, { set: { cryptography: 'real' } });

@@ -20,7 +20,7 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 const pathOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 const chaos = pathOf('sessions-chaos.yaml');
 const flood = pathOf('../../../scenarios/flood-of-identities.yaml');
-const example = /```yaml\n(name: .*?)```/su.exec(readFileSync(pathOf('../../../docs/peers.md'), 'utf8'))![1]!;
+const example = /```yaml\n(name: .*?)```/su.exec(readFileSync(pathOf('../../../docs/systems/peers/README.md'), 'utf8'))![1]!;
 
 describe.each([{ 'sessions.pattern': 'XX' }, { 'sessions.pattern': 'XK' }, { 'sessions.handshake': 'compatible' }])('%j', (set) => {
   test('recovers from chaos', async () => {

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
-import { thirdOf } from '../../../src/protocols/shared-checkpoints/rules.ts';
+import { thirdOf } from '../../../src/protocols/swarm/shared-checkpoints/rules.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
 import type { ScenarioRun } from '../../../src/testing/run-scenario.ts';
 import { endOf, runInWorld } from '../../support/run-in-world.ts';

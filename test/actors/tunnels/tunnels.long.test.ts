@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { fc } from '@fast-check/vitest';
 import { expect, test } from 'vitest';
 import sessionMove from '../../../examples/session-move.ts';
-import { policies } from '../../../src/protocols/tunnel/options.ts';
+import { policies } from '../../../src/protocols/tunnels/tunnel/options.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
 import { checkedWith } from '../../checker/intruder/attacks.ts';
 import { endOf, runInWorld } from '../../support/run-in-world.ts';

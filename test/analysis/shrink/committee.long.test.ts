@@ -7,7 +7,7 @@ import { hearCommittee, settle } from '../../../src/actors/learning/aggregator/a
 import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
 import { step } from '../../../src/actors/learning/aggregator/context.ts';
 import { builtinRoles } from '../../../src/actors/registry.ts';
-import { restoreMember } from '../../../src/protocols/round-commit/committee.ts';
+import { restoreMember } from '../../../src/protocols/learning/round-commit/committee.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
 import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';
 import { shrinkScenario } from '../../../src/analysis/shrink/shrink.ts';

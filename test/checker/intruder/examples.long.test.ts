@@ -49,8 +49,8 @@ describe('Needham-Schroeder', () => {
   });
 });
 
-describe('docs/intruder.md', () => {
-  const page = readFileSync('docs/intruder.md', 'utf8');
+describe('docs/guides/intruder.md', () => {
+  const page = readFileSync('docs/guides/intruder.md', 'utf8');
   const orrery = (cwd: string, line: string) => spawnSync(
     process.execPath,
     [resolve('bin/orrery.mjs'), ...line.split(' ').slice(1).map((word) => (word.startsWith('examples/') ? resolve(word) : word))],

@@ -3,8 +3,8 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import handshake from '../../../examples/handshake.ts';
 import { patterns } from '../../../src/crypto/noise-patterns.ts';
 import { SymbolicPrimitives } from '../../../src/crypto/symbolic/primitives.ts';
-import { initiate, respond } from '../../../src/protocols/handshake/acts.ts';
-import { identityOf } from '../../../src/protocols/handshake/identity.ts';
+import { initiate, respond } from '../../../src/protocols/peers/handshake/acts.ts';
+import { identityOf } from '../../../src/protocols/peers/handshake/identity.ts';
 import { checkedWith } from './attacks.ts';
 
 afterEach(() => vi.restoreAllMocks());

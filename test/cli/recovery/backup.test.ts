@@ -3,16 +3,16 @@ import { chmodSync, cpSync, existsSync, globSync, readFileSync, rmSync, statSync
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
-import { describeBackup, nodesOfBackup, readBackedUp } from '../../../src/node/storage/backup.ts';
-import { copyStorage, fillFolder } from '../../../src/node/storage/node-copy.ts';
-import { openNodeFolder } from '../../../src/node/storage/open-node-folder.ts';
-import { writeVaultFile } from '../../../src/node/storage/vault-file.ts';
+import { describeBackup, nodesOfBackup, readBackedUp } from '../../../src/live/node/storage/backup.ts';
+import { copyStorage, fillFolder } from '../../../src/live/node/storage/node-copy.ts';
+import { openNodeFolder } from '../../../src/live/node/storage/open-node-folder.ts';
+import { writeVaultFile } from '../../../src/live/node/storage/vault-file.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { writeLiveNetwork, writeParcelNetwork } from '../../support/live-network-folder.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
-import { DeployedChain } from '../chain/deployed-chain.ts';
+import { DeployedChain } from '../../apps/chain/cli/deployed-chain.ts';
 
 const rows = new TextEncoder().encode('the rows of a shard');
 const members = ['aggregator-00', 'aggregator-01', 'aggregator-02'];

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { createProgram } from '../../../src/cli/program.ts';
-import type { Surroundings } from '../../../src/cli/surroundings.ts';
+import type { Surroundings } from '../../../src/terminal/surroundings.ts';
 import { fetchingData, writersWithProcesses, writersWithWorkers } from './writers-with-processes.ts';
 import { writers } from './writers.ts';
 

@@ -3,7 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { main } from '../../../src/cli/main.ts';
-import { lockFileName } from '../../../src/node/storage/lock.ts';
+import { lockFileName } from '../../../src/live/node/storage/lock.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { ended, launcher } from '../orrery-process.ts';
 import { watchChanges } from './changes.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
 import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
 import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
-import { deployedMarks } from '../../../src/protocols/training/provenance.ts';
+import { deployedMarks } from '../../../src/protocols/learning/training/provenance.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { simulatedMachine } from './machines.ts';
 import type { Writer } from './project.ts';

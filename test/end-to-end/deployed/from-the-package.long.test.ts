@@ -56,7 +56,7 @@ test.for(shipped('examples/**/*.yaml'))('%s runs and deploys', (file) => expectT
 test('an example runs and deploys where it is installed', () =>
   expectToRunAndDeploy(projectWithExamples(), 'node_modules/orrery/dist/examples/ping/ping.yaml'));
 
-test.for(shipped('templates/*/scenarios/*.yaml'))('%s runs and deploys', async (file) => {
+test.for(shipped('assets/templates/*/scenarios/*.yaml'))('%s runs and deploys', async (file) => {
   const project = emptyProject();
   await command(project, 'init', '--template', basename(dirname(dirname(file))));
   await expectToRunAndDeploy(project, `scenarios/${basename(file)}`);

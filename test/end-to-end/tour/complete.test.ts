@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { createProgram } from '../../../src/cli/program.ts';
-import type { Surroundings } from '../../../src/cli/surroundings.ts';
+import type { Surroundings } from '../../../src/terminal/surroundings.ts';
 import { verbsInTitle } from './stop.ts';
 
 function verbsInFile(file: string): string[] {

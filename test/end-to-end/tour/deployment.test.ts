@@ -1,7 +1,7 @@
 /** The verbs of an operator, on live nodes: a validator, a layer server and its paying client. */
 import { rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { copyStorage } from '../../../src/node/storage/node-copy.ts';
+import { copyStorage } from '../../../src/live/node/storage/node-copy.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { beginStop } from './stop.ts';

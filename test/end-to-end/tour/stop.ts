@@ -6,7 +6,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
-import { command } from '../../peer/live-peers.ts';
+import { command } from '../../apps/peers/live-peers.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { patiently } from '../../support/patience.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';

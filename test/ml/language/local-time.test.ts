@@ -1,6 +1,6 @@
 /** `strftime_now` in chat templates. The expected texts are those of Python's `datetime.strftime`. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { localNow } from '../../../src/inference/local-now.ts';
+import { localNow } from '../../../src/apps/inference/local-now.ts';
 import { renderChat } from '../../../src/ml/language/chat-template.ts';
 
 const template = "{{ strftime_now('%d %b %Y|%A %B %-d|%j %U %W %u %w|%r|%c|%x %F %%d') }}";

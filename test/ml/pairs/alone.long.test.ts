@@ -1,6 +1,6 @@
 /** Pairs of learning options without any third one: a seeded sample, or every pair under `--all`. */
 import { describe, test } from 'vitest';
-import { pairsOf, ways } from '../../reference/learning-options.ts';
+import { pairsOf, ways } from '../../../tools/reference/learning-options.ts';
 import { sampled } from '../../support/sampled.ts';
 import { expectAsDocumented, titled, useProject } from './trial.ts';
 

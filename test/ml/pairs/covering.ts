@@ -1,8 +1,8 @@
 /** Few trainings in which every pair of options that is not refused occurs, found greedily in a seeded order. */
 import { seedKey } from '../../../src/kernel/draws.ts';
 import { permutation, streamOf } from '../../../src/ml/streams.ts';
-import type { LearningOption, Way } from '../../reference/learning-options.ts';
-import { pairsOf, refusalsOf } from '../../reference/learning-options.ts';
+import type { LearningOption, Way } from '../../../tools/reference/learning-options.ts';
+import { pairsOf, refusalsOf } from '../../../tools/reference/learning-options.ts';
 
 type Options = readonly LearningOption[];
 

@@ -1,6 +1,6 @@
 /** Every pair of learning options keeps the invariants or is refused. One training tries many pairs at once. */
 import { describe, test } from 'vitest';
-import { pairsOf, refusalsOf, ways } from '../../reference/learning-options.ts';
+import { pairsOf, refusalsOf, ways } from '../../../tools/reference/learning-options.ts';
 import { testSeed } from '../../support/seed.ts';
 import { coveringOf } from './covering.ts';
 import { expectAsDocumented, titled, useProject } from './trial.ts';

@@ -7,8 +7,8 @@ import { afterAll, beforeAll, expect } from 'vitest';
 import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
 import { stopIdlePrograms } from '../../../src/platform/programs/program-pool.ts';
 import { runScenario, ScenarioRefused } from '../../../src/testing/run-scenario.ts';
-import type { LearningOption, Way } from '../../reference/learning-options.ts';
-import { isRobust, refusalsOf } from '../../reference/learning-options.ts';
+import type { LearningOption, Way } from '../../../tools/reference/learning-options.ts';
+import { isRobust, refusalsOf } from '../../../tools/reference/learning-options.ts';
 import { testSeed } from '../../support/seed.ts';
 import { countPerStep, frozenValues, level } from './every-kind-model.ts';
 

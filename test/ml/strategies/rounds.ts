@@ -9,9 +9,9 @@ import { hyperparametersOf } from '../../../src/ml/strategies/schedules.ts';
 import type { Kept, TrainResult } from '../../../src/ml/tasks/local-training.ts';
 import type { NextModel } from '../../../src/ml/tasks/server-step.ts';
 import type { PrepareInput } from '../../../src/protocols/define.ts';
-import { trainingSection } from '../../../src/protocols/training/options.ts';
-import type { TrainingOptions } from '../../../src/protocols/training/options.ts';
-import { mergeFields } from '../../../src/protocols/training/strategy.ts';
+import { trainingSection } from '../../../src/protocols/learning/training/options.ts';
+import type { TrainingOptions } from '../../../src/protocols/learning/training/options.ts';
+import { mergeFields } from '../../../src/protocols/learning/training/strategy.ts';
 import { makeStore, runTask } from '../federation.ts';
 
 const rows = Array.from({ length: 60 }, (_, row) => `${(row * 7) % 11},${(row * row) % 13 + row / 8},${'abc'[Math.floor(row / 20)]}`);

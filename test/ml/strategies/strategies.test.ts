@@ -6,7 +6,7 @@ import type { AfterTraining, ServerStep } from '../../../src/ml/strategies/defin
 import { factorOf } from '../../../src/ml/strategies/schedules.ts';
 import type { Schedule } from '../../../src/ml/strategies/schedules.ts';
 import { strategyTensorsOf } from '../../../src/ml/strategies/strategy.ts';
-import { mergeFields, updateFields } from '../../../src/protocols/training/strategy.ts';
+import { mergeFields, updateFields } from '../../../src/protocols/learning/training/strategy.ts';
 import { distance, everyWorker, onTable, Rounds } from './rounds.ts';
 
 const mergeOf = (rounds: Rounds, ...updates: number[][]): Rounds =>

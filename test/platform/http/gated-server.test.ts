@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
-import { askOnce } from '../../../bench/abuse/loads.ts';
+import { askOnce } from '../../../tools/bench/abuse/loads.ts';
 import { GatedServer, bearerOf, callerByToken } from '../../../src/platform/http/gated-server.ts';
 import type { HttpReason } from '../../../src/platform/http/gated-server.ts';
 import type { HttpSettings } from '../../../src/platform/http/limits.ts';

@@ -1,7 +1,7 @@
 /** A real node, with abuse from a second process. Requests are counted; no deadline decides. */
 import { expect, it } from 'vitest';
-import { askOnce, loads } from '../../../bench/abuse/loads.ts';
-import { ownersHeaders, servedLatencies, twin, underLoad, withNode } from '../../../bench/abuse/measure.ts';
+import { askOnce, loads } from '../../../tools/bench/abuse/loads.ts';
+import { ownersHeaders, servedLatencies, twin, underLoad, withNode } from '../../../tools/bench/abuse/measure.ts';
 
 const count = 20;
 

@@ -1,21 +1,21 @@
 /** Every HTTP server of the product, started with given options of its gate, and how to ask it. */
 import { expect, onTestFinished } from 'vitest';
-import type { Asked } from '../../../bench/abuse/loads.ts';
+import type { Asked } from '../../../tools/bench/abuse/loads.ts';
 import { trainingWork } from '../../../src/actors/learning/training-work.ts';
 import { loadModel } from '../../../src/analysis/check/load-model.ts';
 import type { LoadedModel } from '../../../src/analysis/check/load-model.ts';
-import { serveStatus } from '../../../src/cli/tunnel/status.ts';
-import type { View } from '../../../src/cli/tunnel/status.ts';
-import { serveEndpoint } from '../../../src/inference/endpoint.ts';
-import type { ControlledNode } from '../../../src/node/control/answers.ts';
-import { serveControl } from '../../../src/node/control/control-server.ts';
-import { serveApi } from '../../../src/peer/api-server.ts';
-import { readControl } from '../../../src/peer/folder.ts';
+import { serveStatus } from '../../../src/apps/tunnels/cli/tunnel/status.ts';
+import type { View } from '../../../src/apps/tunnels/cli/tunnel/status.ts';
+import { serveEndpoint } from '../../../src/apps/inference/endpoint.ts';
+import type { ControlledNode } from '../../../src/live/node/control/answers.ts';
+import { serveControl } from '../../../src/live/node/control/control-server.ts';
+import { serveApi } from '../../../src/apps/peers/api-server.ts';
+import { readControl } from '../../../src/apps/peers/folder.ts';
 import type { GatingOptions } from '../../../src/platform/http/gated-server.ts';
 import { openModel } from '../../../src/scenario/language-models/open-model.ts';
-import { serveExplorer } from '../../../src/server/explorer/explorer-server.ts';
-import { Explorer } from '../../../src/server/explorer/explorer.ts';
-import { serveModel } from '../../../src/server/model-server.ts';
+import { serveExplorer } from '../../../src/explorer/explorer-server.ts';
+import { Explorer } from '../../../src/explorer/explorer.ts';
+import { serveModel } from '../../../src/explorer/model-server.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 interface Started {

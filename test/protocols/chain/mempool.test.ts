@@ -7,8 +7,8 @@ import {
   candidatesOf, emptyMempool, holds, refusalOf, sizeOf, withoutIds, withoutStale, withTransaction,
 } from '../../../src/protocols/chain/mempool.ts';
 import type { Mempool } from '../../../src/protocols/chain/mempool.ts';
-import { transactionId, transactionSize } from '../../../src/protocols/ledger/transactions.ts';
-import type { Transaction } from '../../../src/protocols/ledger/transactions.ts';
+import { transactionId, transactionSize } from '../../../src/protocols/chain/ledger/transactions.ts';
+import type { Transaction } from '../../../src/protocols/chain/ledger/transactions.ts';
 
 const accountOf = (sender: number): string => sender.toString(16).padStart(64, '0');
 

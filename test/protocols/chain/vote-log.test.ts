@@ -8,8 +8,8 @@ import { BlobStore } from '../../../src/kernel/blobs.ts';
 import type { VaultCall } from '../../../src/kernel/vault.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { openLog, resumeAfter, signVotes, voteLogActs } from '../../../src/protocols/chain/vote-log.ts';
-import { nullifyBallot, voteKinds } from '../../../src/protocols/simplex/votes.ts';
-import type { Ballot } from '../../../src/protocols/simplex/votes.ts';
+import { nullifyBallot, voteKinds } from '../../../src/protocols/chain/simplex/votes.ts';
+import type { Ballot } from '../../../src/protocols/chain/simplex/votes.ts';
 
 function signer(hasRun = false) {
   const ports = { primitives: standInPrimitives, blobs: blobsForActs(new BlobStore(sha256Node)), random: () => new Uint8Array(0) };

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { revealOf } from '../../../src/protocols/market/duties.ts';
 import { drawAuditors, drawBelow } from '../../../src/protocols/market/draws.ts';
 import { beaconKey } from '../../../src/protocols/market/entries.ts';
-import { digest, transfer } from '../ledger/test-chain.ts';
+import { digest, transfer } from '../chain/ledger/test-chain.ts';
 import { historyOf, nameOf, TestMarket, truth } from './test-market.ts';
 
 const audited = { auditRateBps: 10_000 };

@@ -7,8 +7,8 @@ import type { CallOf } from '../../../src/protocols/market/calls.ts';
 import { uploadsMax } from '../../../src/protocols/market/disputes.ts';
 import { nextPartOf } from '../../../src/protocols/market/duties.ts';
 import { uploadsKey, witnessKey } from '../../../src/protocols/market/entries.ts';
-import { stateLimits, withChanges } from '../../../src/protocols/ledger/state-tree.ts';
-import { digest } from '../ledger/test-chain.ts';
+import { stateLimits, withChanges } from '../../../src/protocols/chain/ledger/state-tree.ts';
+import { digest } from '../chain/ledger/test-chain.ts';
 import { historyOf, TestMarket, truth } from './test-market.ts';
 
 const audited = { auditRateBps: 10_000, beaconPay: 0 };

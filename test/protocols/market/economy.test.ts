@@ -12,9 +12,9 @@ import type { Player, Strategy } from '../../../src/protocols/market/strategies.
 import {
   arrivalsOf, costOf, jobCountOf, populationOf, stakeOf, workloadOf, workloadSection,
 } from '../../../src/protocols/market/workload.ts';
-import { makeJob } from '../../../src/protocols/work-proof/kinds.ts';
-import { segmentOf } from '../../../src/protocols/work-proof/terms.ts';
-import { stateAfter } from '../../../src/protocols/work-proof/training.ts';
+import { makeJob } from '../../../src/protocols/market/work-proof/kinds.ts';
+import { segmentOf } from '../../../src/protocols/market/work-proof/terms.ts';
+import { stateAfter } from '../../../src/protocols/market/work-proof/training.ts';
 import { observed } from '../../support/observations.ts';
 
 const usual = Object.fromEntries(Object.entries(marketParameterRules).map(([name, rule]) => [name, rule.usual])) as MarketParameters;

@@ -18,7 +18,7 @@ import {
   speedIsMeasured, stakeStaysBonded, targetsFollowSchedule, ticketsMeetTargets,
 } from '../../../src/protocols/market/invariants/members.ts';
 import { observed } from '../../support/observations.ts';
-import { digest, v0, v1, violationsOf } from '../ledger/test-chain.ts';
+import { digest, v0, v1, violationsOf } from '../chain/ledger/test-chain.ts';
 import { historyOf, nameOf, TestMarket, truth } from './test-market.ts';
 
 /** One job is paid after a silent sponsor, one has a lazy worker and a lazy auditor, and one passes a beacon with a withheld secret. */

@@ -1,12 +1,12 @@
 /** A job from its draft to each of its ends: consent, escrow, offers and pay. */
 import { expect, test } from 'vitest';
-import { supplyKey } from '../../../src/protocols/ledger/entries.ts';
+import { supplyKey } from '../../../src/protocols/chain/ledger/entries.ts';
 import type { Call, CallOf } from '../../../src/protocols/market/calls.ts';
 import { dutyOf } from '../../../src/protocols/market/duties.ts';
 import { jobIdOf, pricesKey } from '../../../src/protocols/market/entries.ts';
 import { revokeConsent } from '../../../src/protocols/personal-data/consent.ts';
-import { stateDigest } from '../../../src/protocols/work-proof/terms.ts';
-import { digest, TestChain } from '../ledger/test-chain.ts';
+import { stateDigest } from '../../../src/protocols/market/work-proof/terms.ts';
+import { digest, TestChain } from '../chain/ledger/test-chain.ts';
 import { manifestOf, nameOf, TestMarket, truth } from './test-market.ts';
 
 test('a job passes through its states, and each asks the right party for its move', () => {

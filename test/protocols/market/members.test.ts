@@ -1,10 +1,10 @@
 /** Joining with a ticket, leaving with a delay, and what a genesis refuses. */
 import { expect, test } from 'vitest';
-import { ledgerSection } from '../../../src/protocols/ledger/options.ts';
+import { ledgerSection } from '../../../src/protocols/chain/ledger/options.ts';
 import { ticketChallenge, ticketTarget } from '../../../src/protocols/market/admission.ts';
 import { admissionKey, marketKey, rosterKey } from '../../../src/protocols/market/entries.ts';
-import { meetsTarget, ticketDigest } from '../../../src/protocols/work-proof/difficulty.ts';
-import { configOf, digest, sectionOf } from '../ledger/test-chain.ts';
+import { meetsTarget, ticketDigest } from '../../../src/protocols/market/work-proof/difficulty.ts';
+import { configOf, digest, sectionOf } from '../chain/ledger/test-chain.ts';
 import { TestMarket } from './test-market.ts';
 
 const targetOf = (market: TestMarket): bigint => ticketTarget(market.entry(admissionKey), market.entry(marketKey), market.height + 1);

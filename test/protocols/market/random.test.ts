@@ -2,13 +2,13 @@
 import * as fc from 'fast-check';
 import seedrandom from 'seedrandom';
 import { expect, test } from 'vitest';
-import { rootOfCheckpoints } from '../../../src/protocols/work-proof/commitments.ts';
+import { rootOfCheckpoints } from '../../../src/protocols/market/work-proof/commitments.ts';
 import type { Call } from '../../../src/protocols/market/calls.ts';
 import { dutyOf, owesSecret, revealOf } from '../../../src/protocols/market/duties.ts';
 import { beaconKey, pricesKey, sponsorKey } from '../../../src/protocols/market/entries.ts';
 import type { MarketJob } from '../../../src/protocols/market/entries.ts';
-import { entriesOf } from '../../../src/protocols/ledger/state-tree.ts';
-import { digest } from '../ledger/test-chain.ts';
+import { entriesOf } from '../../../src/protocols/chain/ledger/state-tree.ts';
+import { digest } from '../chain/ledger/test-chain.ts';
 import { auditors, historyOf, names, TestMarket, truth } from './test-market.ts';
 
 type Pick = <Item>(items: readonly Item[]) => Item;

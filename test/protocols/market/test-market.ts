@@ -10,13 +10,13 @@ import {
 import type { MarketJob, Member } from '../../../src/protocols/market/entries.ts';
 import { marketProtocol } from '../../../src/protocols/market/protocol.ts';
 import { grantConsent } from '../../../src/protocols/personal-data/consent.ts';
-import { rootOfCheckpoints } from '../../../src/protocols/work-proof/commitments.ts';
-import { solveTicket } from '../../../src/protocols/work-proof/difficulty.ts';
-import { makeJob } from '../../../src/protocols/work-proof/kinds.ts';
-import { witnessOf } from '../../../src/protocols/work-proof/referee.ts';
-import { segmentCount, segmentOf, stateDigest, termsOf } from '../../../src/protocols/work-proof/terms.ts';
-import { stateAfter } from '../../../src/protocols/work-proof/training.ts';
-import { digest, TestChain, violationsOf } from '../ledger/test-chain.ts';
+import { rootOfCheckpoints } from '../../../src/protocols/market/work-proof/commitments.ts';
+import { solveTicket } from '../../../src/protocols/market/work-proof/difficulty.ts';
+import { makeJob } from '../../../src/protocols/market/work-proof/kinds.ts';
+import { witnessOf } from '../../../src/protocols/market/work-proof/referee.ts';
+import { segmentCount, segmentOf, stateDigest, termsOf } from '../../../src/protocols/market/work-proof/terms.ts';
+import { stateAfter } from '../../../src/protocols/market/work-proof/training.ts';
+import { digest, TestChain, violationsOf } from '../chain/ledger/test-chain.ts';
 
 export const auditors = ['ann', 'ben', 'cat', 'dan', 'eve', 'fay'];
 export const names = ['sponsor', 'owner', 'stranger', 'wen', 'wil', ...auditors];

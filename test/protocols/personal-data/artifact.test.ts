@@ -9,7 +9,7 @@ import { Consent, consentSchemaId, grantConsent, revokeConsent } from '../../../
 import { hasOwnHash } from '../../../src/protocols/personal-data/documents.ts';
 import {
   Artifact, artifactOf, artifactSchemaId, assumptionLines, contradictionIn, roundsWithinBudget, trainingArtifact,
-} from '../../../src/protocols/private-training/artifact.ts';
+} from '../../../src/protocols/learning/private-training/artifact.ts';
 import { decodeStrictly } from '../../../src/scenario/schema-problems.ts';
 
 type Options = Parameters<typeof artifactOf>[0];

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { encodeDataset, selectSamples } from '../../../src/ml/data/dataset.ts';
 import type { NumberDataset } from '../../../src/ml/data/dataset.ts';
 import { drawDigits } from '../../../src/ml/data/digits.ts';
-import { loadParts } from '../../../src/protocols/training/data.ts';
+import { loadParts } from '../../../src/protocols/learning/training/data.ts';
 import { readPersonalRows, rowFormOf } from '../../../src/protocols/personal-data/rows.ts';
 import type { RowForm } from '../../../src/protocols/personal-data/rows.ts';
 import { publicTable } from '../../support/private-project.ts';

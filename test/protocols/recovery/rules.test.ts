@@ -12,9 +12,9 @@ import { chainRecoveryPhrases, validatorRecovery } from '../../../src/protocols/
 import { sphinxKeyRecovery } from '../../../src/protocols/mixnet/key-acts.ts';
 import { grantConsent } from '../../../src/protocols/personal-data/consent.ts';
 import { chargedBudget, enrolPerson } from '../../../src/protocols/personal-data/store.ts';
-import { workerRecovery } from '../../../src/protocols/private-training/recovery.ts';
+import { workerRecovery } from '../../../src/protocols/learning/private-training/recovery.ts';
 import { raftRecovery } from '../../../src/protocols/raft/recovery.ts';
-import { awaitingVector } from '../../../src/protocols/secure-sum/client.ts';
+import { awaitingVector } from '../../../src/protocols/learning/secure-sum/client.ts';
 import { observed } from '../../support/observations.ts';
 
 const restoring = { atUs: Date.UTC(2026, 0) * 1_000, rewinds: false };

@@ -3,7 +3,7 @@ import { swarmPeer } from '../../../src/actors/swarm/peer.ts';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { checkpointsSection } from '../../../src/protocols/shared-checkpoints/options.ts';
+import { checkpointsSection } from '../../../src/protocols/swarm/shared-checkpoints/options.ts';
 import { swarmMessages } from '../../../src/protocols/swarm/messages.ts';
 import { swarmSection } from '../../../src/protocols/swarm/options.ts';
 import { decodeSection } from '../../support/simulate.ts';

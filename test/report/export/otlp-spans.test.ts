@@ -1,7 +1,7 @@
 /** Spans of a run, read by the published schema of OpenTelemetry: requests to a collector, one a line. */
 import { beforeAll, expect, it } from 'vitest';
-import { otlpSpan } from '../../../src/node/telemetry/otlp-span.ts';
-import type { OtlpSpan } from '../../../src/node/telemetry/otlp-span.ts';
+import { otlpSpan } from '../../../src/live/node/telemetry/otlp-span.ts';
+import type { OtlpSpan } from '../../../src/live/node/telemetry/otlp-span.ts';
 import { beginUnixUs, exported, jsonLinesIn, recordStorm } from './exported.ts';
 import { publishedSchema } from './published-schema.ts';
 

@@ -1,6 +1,6 @@
 /** Accuracy beside the bytes that were sent for it. */
 import { expect, it } from 'vitest';
-import { learnerMeasures } from '../../../src/protocols/learner/observations.ts';
+import { learnerMeasures } from '../../../src/protocols/learning/learner/observations.ts';
 import { qualityCostOf } from '../../../src/report/run-tables/quality-cost.ts';
 import { Traffic } from '../../../src/report/run-tables/traffic.ts';
 

@@ -9,7 +9,7 @@ import { openRunFolder } from '../../../src/run/folder/open.ts';
 import { readProgress } from '../../../src/run/folder/progress-file.ts';
 import { FileSource } from '../../../src/run/folder/trace-files.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { lockFileName } from '../../../src/node/storage/lock.ts';
+import { lockFileName } from '../../../src/live/node/storage/lock.ts';
 import { storeRun } from '../../support/stored-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { livingOwner, lockFileName, writeLock } from '../../../src/node/storage/lock.ts';
+import { livingOwner, lockFileName, writeLock } from '../../../src/live/node/storage/lock.ts';
 import { RunPlace } from '../../../src/run/folder/place.ts';
 import { patiently } from '../../support/patience.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';

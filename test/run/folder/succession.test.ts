@@ -6,7 +6,7 @@ import { array, assert, constantFrom, property } from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RunPlace, defaultPlace } from '../../../src/run/folder/place.ts';
 import type { VerdictFile } from '../../../src/run/folder/verdict-file.ts';
-import { lockFileName } from '../../../src/node/storage/lock.ts';
+import { lockFileName } from '../../../src/live/node/storage/lock.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const hash = (letter: string): string => letter.repeat(64);

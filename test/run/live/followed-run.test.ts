@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
 import { FollowedRun } from '../../../src/run/live/followed-run.ts';
-import { mergedJournals } from '../../../src/node/storage/merged-journals.ts';
+import { mergedJournals } from '../../../src/live/node/storage/merged-journals.ts';
 import { loadAgain } from '../../../src/run/stored-scenario.ts';
 import { command } from '../../support/live-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';

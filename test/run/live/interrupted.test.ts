@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { engine } from '../../../src/cli/built-in-engine.ts';
-import { entriesOf, journaledNodes } from '../../../src/node/storage/merged-journals.ts';
+import { entriesOf, journaledNodes } from '../../../src/live/node/storage/merged-journals.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
 import { smallLive } from '../../support/live-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';

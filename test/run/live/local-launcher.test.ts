@@ -2,12 +2,12 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { TaskRunner } from '../../../src/host/task-runner.ts';
-import { beginLife } from '../../../src/service/life.ts';
-import { castOf } from '../../../src/service/live-network.ts';
+import { beginLife } from '../../../src/live/service/life.ts';
+import { castOf } from '../../../src/live/service/live-network.ts';
 import { LocalLauncher } from '../../../src/run/live/local-launcher.ts';
-import { entriesOf } from '../../../src/node/storage/merged-journals.ts';
+import { entriesOf } from '../../../src/live/node/storage/merged-journals.ts';
 import type { HearReport } from '../../../src/run/live/fault-injection/launcher.ts';
-import { unconducted } from '../../../src/node/host/orders.ts';
+import { unconducted } from '../../../src/live/node/host/orders.ts';
 import { secretOf } from '../../support/live-nodes.ts';
 import { memoryNetwork } from '../../support/memory-network.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { NodeChild } from '../../../src/run/live/node-child.ts';
-import { unconducted } from '../../../src/node/host/orders.ts';
+import { unconducted } from '../../../src/live/node/host/orders.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 /** A process without a network: it ends as soon as it has read its code. */

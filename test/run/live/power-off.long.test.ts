@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { NodeId } from '../../../src/kernel/ids.ts';
-import { entriesOf } from '../../../src/node/storage/merged-journals.ts';
+import { entriesOf } from '../../../src/live/node/storage/merged-journals.ts';
 import { command } from '../../support/live-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 

@@ -7,10 +7,10 @@ import type { Value } from '../../../src/kernel/codec.ts';
 import type { Input } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
 import { openRunFolder } from '../../../src/run/folder/open.ts';
-import { mergedJournals } from '../../../src/node/storage/merged-journals.ts';
+import { mergedJournals } from '../../../src/live/node/storage/merged-journals.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { TracedInputs } from '../../../src/run/traced-input.ts';
-import { countLives } from '../../../src/node/storage/journals.ts';
+import { countLives } from '../../../src/live/node/storage/journals.ts';
 import { command, liveRun } from '../../support/live-run.ts';
 import type { Ended, SmallLiveRun } from '../../support/live-run.ts';
 

@@ -1,8 +1,8 @@
 /** The journals of live nodes, told as one trace. */
 import { expect, it } from 'vitest';
 import { JudgedRun } from '../../../src/run/judged-run.ts';
-import { castOf } from '../../../src/service/live-network.ts';
-import type { PlacedEntry } from '../../../src/node/storage/merged-journals.ts';
+import { castOf } from '../../../src/live/service/live-network.ts';
+import type { PlacedEntry } from '../../../src/live/node/storage/merged-journals.ts';
 import { ToldRun } from '../../../src/run/live/told-run.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { memoryNetwork } from '../../support/memory-network.ts';

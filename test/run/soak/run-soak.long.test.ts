@@ -3,7 +3,7 @@ import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { journalPath } from '../../../src/node/storage/journals.ts';
+import { journalPath } from '../../../src/live/node/storage/journals.ts';
 import { readLines } from '../../../src/run/soak/soak-files.ts';
 import type { SoakVerdict } from '../../../src/run/soak/soak-verdict.ts';
 import { orreryHere } from '../../support/orrery-here.ts';

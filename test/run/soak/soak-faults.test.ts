@@ -7,7 +7,7 @@ import { victimsOf } from '../../../src/faults/effects.ts';
 import { drawSoakFaults } from '../../../src/run/soak/soak-faults.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
 import { toYaml } from '../../../src/scenario/write.ts';
-import { liveRefusals } from '../../../src/service/honoured.ts';
+import { liveRefusals } from '../../../src/live/service/honoured.ts';
 
 const hourUs = 3_600_000_000;
 const shipped = await Promise.all(globSync(fileURLToPath(new URL('../../../soaks/*.yaml', import.meta.url))).map(async (file) => {

@@ -1,11 +1,11 @@
-/** The examples of docs/data.md, through the command line. */
+/** The examples of docs/learning/data.md, through the command line. */
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { fixture, folderWith, range } from './own-data.ts';
 
-const manual = readFileSync(join(import.meta.dirname, '../../../docs/data.md'), 'utf8');
+const manual = readFileSync(join(import.meta.dirname, '../../../docs/learning/data.md'), 'utf8');
 const homes = (from: number): string =>
   `size,age,town,price\n${range(90).map((row) => [from + row, row % 7, `t${row % 3}`, 3000 * (from + row) - 900 * (row % 7)]).join('\n')}`;
 const photos = range(30).map((index) => (index % 2 === 0

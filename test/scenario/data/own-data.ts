@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { decodeDataset, encodeDataset } from '../../../src/ml/data/dataset.ts';
 import type { Dataset, DatasetSplit } from '../../../src/ml/data/dataset.ts';
 import { gunzipData } from '../../../src/platform/gunzip.ts';
-import { dataFiles, loadParts, notesOnData } from '../../../src/protocols/training/data.ts';
+import { dataFiles, loadParts, notesOnData } from '../../../src/protocols/learning/training/data.ts';
 import type { ReadingWords } from '../../../src/protocols/data-words.ts';
 import { readNamedFiles } from '../../../src/scenario/data/data-files.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';

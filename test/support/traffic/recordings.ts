@@ -1,10 +1,10 @@
-/** The stored recordings: which sessions they hold, and which are compared. `node bench/record-traffic.ts` writes them. */
+/** The stored recordings: which sessions they hold, and which are compared. `node tools/bench/record-traffic.ts` writes them. */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
-import type { CarrierName } from '../../../src/tunnel/carriers/carrier.ts';
-import type { SeenSession } from '../../../src/tunnel/disguise/features.ts';
-import { shaperOf, shapings } from '../../../src/tunnel/disguise/shaping.ts';
+import type { CarrierName } from '../../../src/apps/tunnels/carriers/carrier.ts';
+import type { SeenSession } from '../../../src/apps/tunnels/disguise/features.ts';
+import { shaperOf, shapings } from '../../../src/apps/tunnels/disguise/shaping.ts';
 import type { ShapedCarrier } from './tunnel-use.ts';
 
 /** The kinds of ordinary traffic. The client is Chromium, except in `editor-node` and in the `look-ups` of c-ares. */
@@ -27,11 +27,11 @@ export const variantsOf = (carrier: CarrierName): ShapedCarrier[] =>
 /** Sessions by kind of ordinary traffic, or by the carrier's shaping. `NAME without path` holds those of bare loopback. */
 export type Recording = Record<string, SeenSession[]>;
 
-export const recordingFile = (carrier: CarrierName): URL => new URL(`../../tunnel/disguise/recorded/${carrier}.json.gz`, import.meta.url);
+export const recordingFile = (carrier: CarrierName): URL => new URL(`../../apps/tunnels/disguise/recorded/${carrier}.json.gz`, import.meta.url);
 
 export const readRecording = (carrier: CarrierName): Recording => JSON.parse(gunzipSync(readFileSync(recordingFile(carrier))).toString());
 
-export const mimicDigestFile = new URL('../../tunnel/disguise/recorded/mimic.sha256', import.meta.url);
+export const mimicDigestFile = new URL('../../apps/tunnels/disguise/recorded/mimic.sha256', import.meta.url);
 
 /** Changes when `mimic` plans other sizes or times for `websocket`. */
 export function mimicDigest(): string {

@@ -8,8 +8,8 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { beginningOf, observed } from '../../../src/tunnel/disguise/features.ts';
-import type { SeenPacket, SeenSession } from '../../../src/tunnel/disguise/features.ts';
+import { beginningOf, observed } from '../../../src/apps/tunnels/disguise/features.ts';
+import type { SeenPacket, SeenSession } from '../../../src/apps/tunnels/disguise/features.ts';
 import { randomInt } from './random.ts';
 
 export const host = '127.0.0.1';

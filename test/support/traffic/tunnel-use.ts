@@ -2,12 +2,12 @@
 import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseAddress } from '../../../src/tunnel/carriers/carrier.ts';
-import type { CarrierName, Certificate, Look } from '../../../src/tunnel/carriers/carrier.ts';
-import { dial } from '../../../src/tunnel/carriers/dial.ts';
-import { listen } from '../../../src/tunnel/carriers/listen.ts';
-import { shaperOf } from '../../../src/tunnel/disguise/shaping.ts';
-import type { Shaping } from '../../../src/tunnel/disguise/shaping.ts';
+import { parseAddress } from '../../../src/apps/tunnels/carriers/carrier.ts';
+import type { CarrierName, Certificate, Look } from '../../../src/apps/tunnels/carriers/carrier.ts';
+import { dial } from '../../../src/apps/tunnels/carriers/dial.ts';
+import { listen } from '../../../src/apps/tunnels/carriers/listen.ts';
+import { shaperOf } from '../../../src/apps/tunnels/disguise/shaping.ts';
+import type { Shaping } from '../../../src/apps/tunnels/disguise/shaping.ts';
 import { compressedTexts, pick, waitMs } from './applications.ts';
 import type { Application } from './applications.ts';
 import { randomBytes, randomInt } from './random.ts';

@@ -1,8 +1,8 @@
 /** Validators that lie by their votes, after the mocks of the same purpose in Commonware's consensus/src/simplex/mocks. */
 import type { Message } from '../../../kernel/contract.ts';
-import { digestOf } from '../../../protocols/ledger/blocks.ts';
-import { nullifyBallot } from '../../../protocols/simplex/votes.ts';
-import type { Ballot } from '../../../protocols/simplex/votes.ts';
+import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
+import { nullifyBallot } from '../../../protocols/chain/simplex/votes.ts';
+import type { Ballot } from '../../../protocols/chain/simplex/votes.ts';
 import { defineAdversary } from '../../adversaries/define.ts';
 import { send } from '../../define.ts';
 import { firstPlace, isVote, lied, observedIn, ofValidators, post, reseated, seatOf, signAnything, signing, unsigned } from './lying.ts';

@@ -10,12 +10,12 @@ import { publicKeyOf, secretOf, trustIn } from '../../../protocols/chain/acts.ts
 import type { Head } from '../../../protocols/chain/heads.ts';
 import type { ChainMessage } from '../../../protocols/chain/messages.ts';
 import type { Snapshot, StoredBlock } from '../../../protocols/chain/validator-acts.ts';
-import { blockBytesMax, bodyRoot, digestOf, headerDigest } from '../../../protocols/ledger/blocks.ts';
-import type { Block, Header } from '../../../protocols/ledger/blocks.ts';
-import { bytesToSign, transactionSize } from '../../../protocols/ledger/transactions.ts';
-import type { Transaction, UnsignedTransaction } from '../../../protocols/ledger/transactions.ts';
-import type { BlockProposed, SimplexMessage, VoteCast } from '../../../protocols/simplex/messages.ts';
-import { ballotIn } from '../../../protocols/simplex/messages.ts';
+import { blockBytesMax, bodyRoot, digestOf, headerDigest } from '../../../protocols/chain/ledger/blocks.ts';
+import type { Block, Header } from '../../../protocols/chain/ledger/blocks.ts';
+import { bytesToSign, transactionSize } from '../../../protocols/chain/ledger/transactions.ts';
+import type { Transaction, UnsignedTransaction } from '../../../protocols/chain/ledger/transactions.ts';
+import type { BlockProposed, SimplexMessage, VoteCast } from '../../../protocols/chain/simplex/messages.ts';
+import { ballotIn } from '../../../protocols/chain/simplex/messages.ts';
 import { signedBy } from './lying.ts';
 import type { Letter } from './lying.ts';
 

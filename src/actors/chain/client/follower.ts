@@ -12,9 +12,9 @@ import { checkHead } from '../../../protocols/chain/acts.ts';
 import { isExpired } from '../../../protocols/chain/heads.ts';
 import { followTicks } from '../../../protocols/chain/messages.ts';
 import type { CheckpointGiven, HeadGiven } from '../../../protocols/chain/messages.ts';
-import { sharedHeaderDigest } from '../../../protocols/ledger/blocks.ts';
-import { adoptSet } from '../../../protocols/light-client/trust-acts.ts';
-import type { ValidatorSet } from '../../../protocols/simplex/votes.ts';
+import { sharedHeaderDigest } from '../../../protocols/chain/ledger/blocks.ts';
+import { adoptSet } from '../../../protocols/chain/light-client/trust-acts.ts';
+import type { ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
 import { save } from '../../define.ts';
 import type { Claim, Step, Survey, Trusted } from './step.ts';
 

@@ -4,7 +4,7 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { HostEvent, StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
-import type { Order } from '../../../protocols/light-client/wallet-acts.ts';
+import type { Order } from '../../../protocols/chain/light-client/wallet-acts.ts';
 import type { Step } from './step.ts';
 
 export type Happened<Type extends HostEvent['type']> = Extract<HostEvent, { type: Type }>;

@@ -6,9 +6,9 @@
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { ProofGiven } from '../../../protocols/chain/messages.ts';
-import { sharedHeaderDigest } from '../../../protocols/ledger/blocks.ts';
-import { hashOfValue, sizeOfValue } from '../../../protocols/ledger/state-hashes.ts';
-import { verifyProof } from '../../../protocols/ledger/state-tree.ts';
+import { sharedHeaderDigest } from '../../../protocols/chain/ledger/blocks.ts';
+import { hashOfValue, sizeOfValue } from '../../../protocols/chain/ledger/state-hashes.ts';
+import { verifyProof } from '../../../protocols/chain/ledger/state-tree.ts';
 import { leaveSource, patienceTicks, takeHead } from './follower.ts';
 import type { Read, Step } from './step.ts';
 

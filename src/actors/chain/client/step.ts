@@ -8,10 +8,10 @@ import type { Unsigned } from '../../../kernel/integers.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
 import type { ProofGiven } from '../../../protocols/chain/messages.ts';
-import type { AccountEntry } from '../../../protocols/ledger/entries.ts';
-import type { GenesisPlan } from '../../../protocols/ledger/genesis.ts';
-import type { Order, Purse } from '../../../protocols/light-client/wallet-acts.ts';
-import type { Digest, ValidatorSet } from '../../../protocols/simplex/votes.ts';
+import type { AccountEntry } from '../../../protocols/chain/ledger/entries.ts';
+import type { GenesisPlan } from '../../../protocols/chain/ledger/genesis.ts';
+import type { Order, Purse } from '../../../protocols/chain/light-client/wallet-acts.ts';
+import type { Digest, ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
 import { observe, reject, send, vault } from '../../define.ts';
 import type { IssuedCommand } from '../../define.ts';
 

@@ -2,7 +2,7 @@
 import { inIdOrder } from '../../../kernel/ids.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { grouped } from '../../../kernel/plain-words.ts';
-import { voteKinds } from '../../../protocols/simplex/votes.ts';
+import { voteKinds } from '../../../protocols/chain/simplex/votes.ts';
 import type { ViewCell, ViewPage, ViewTable } from '../../system-view.ts';
 import { fateTones, isNullified } from './block-tree.ts';
 import { accountCell, amountCell, digestCell, heightCell, momentCell, nodeCell, viewCell } from './cells.ts';

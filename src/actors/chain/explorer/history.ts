@@ -4,9 +4,9 @@
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { eventWords } from '../../../protocols/ledger/events.ts';
-import { signersOf, validatorsMax } from '../../../protocols/simplex/votes.ts';
-import type { Digest } from '../../../protocols/simplex/votes.ts';
+import { eventWords } from '../../../protocols/chain/ledger/events.ts';
+import { signersOf, validatorsMax } from '../../../protocols/chain/simplex/votes.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { ViewObservation } from '../../system-view.ts';
 import { numberIn, textIn } from '../../view-fields.ts';
 

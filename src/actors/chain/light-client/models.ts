@@ -1,8 +1,8 @@
 /** Verifies which model of the sponsor's job is current, and who earned it. */
-import { chainTrainingOptionsOf } from '../../../protocols/chain-training/options.ts';
-import { roundKey } from '../../../protocols/ledger/entries.ts';
-import type { RoundEntry } from '../../../protocols/ledger/entries.ts';
-import { roundEvidence } from '../../../protocols/ledger/jobs.ts';
+import { chainTrainingOptionsOf } from '../../../protocols/chain/training/options.ts';
+import { roundKey } from '../../../protocols/chain/ledger/entries.ts';
+import type { RoundEntry } from '../../../protocols/chain/ledger/entries.ts';
+import { roundEvidence } from '../../../protocols/chain/ledger/jobs.ts';
 import { firstView, jobProved, nodesOf, pollJob, takeJobName } from '../client/job.ts';
 import type { JobView } from '../client/job.ts';
 import { definePart } from '../client/part.ts';

@@ -1,12 +1,12 @@
 /** Sends the steps of a scenario's script. Each account takes its steps in order, and its purse says how far it has come. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { councilKey, proposalKey } from '../../../protocols/ledger/entries.ts';
-import type { CouncilEntry, ProposalEntry } from '../../../protocols/ledger/entries.ts';
-import { lightClientOptionsOf } from '../../../protocols/light-client/options.ts';
-import { signStep } from '../../../protocols/light-client/script-act.ts';
-import { labelsIn } from '../../../protocols/light-client/script-words.ts';
-import type { ScriptStep } from '../../../protocols/light-client/script-words.ts';
-import type { Digest } from '../../../protocols/simplex/votes.ts';
+import { councilKey, proposalKey } from '../../../protocols/chain/ledger/entries.ts';
+import type { CouncilEntry, ProposalEntry } from '../../../protocols/chain/ledger/entries.ts';
+import { lightClientOptionsOf } from '../../../protocols/chain/light-client/options.ts';
+import { signStep } from '../../../protocols/chain/light-client/script-act.ts';
+import { labelsIn } from '../../../protocols/chain/light-client/script-words.ts';
+import type { ScriptStep } from '../../../protocols/chain/light-client/script-words.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { definePart } from '../client/part.ts';
 import type { Own } from '../client/part.ts';
 import { read } from '../client/reader.ts';

@@ -1,10 +1,10 @@
 /** The workload: each payer pays the other payers in turn. A lone payer pays the first validator. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { isLess, plus, shareOf } from '../../../protocols/ledger/amounts.ts';
-import { accountKey } from '../../../protocols/ledger/entries.ts';
-import { lightClientOptionsOf } from '../../../protocols/light-client/options.ts';
-import type { LightClientOptions } from '../../../protocols/light-client/options.ts';
+import { isLess, plus, shareOf } from '../../../protocols/chain/ledger/amounts.ts';
+import { accountKey } from '../../../protocols/chain/ledger/entries.ts';
+import { lightClientOptionsOf } from '../../../protocols/chain/light-client/options.ts';
+import type { LightClientOptions } from '../../../protocols/chain/light-client/options.ts';
 import { definePart } from '../client/part.ts';
 import type { Own } from '../client/part.ts';
 import { read } from '../client/reader.ts';

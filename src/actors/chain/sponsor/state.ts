@@ -3,9 +3,9 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import type { ChainTrainingOptions } from '../../../protocols/chain-training/options.ts';
-import type { JobEntry } from '../../../protocols/ledger/entries.ts';
-import type { Digest } from '../../../protocols/simplex/votes.ts';
+import type { ChainTrainingOptions } from '../../../protocols/chain/training/options.ts';
+import type { JobEntry } from '../../../protocols/chain/ledger/entries.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Step } from '../client/step.ts';
 import { accountOf } from '../client/wallet.ts';
 

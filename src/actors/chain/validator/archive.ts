@@ -9,7 +9,7 @@ import type { Value } from '../../../kernel/codec.ts';
 import { handoversMax } from '../../../protocols/chain/heads.ts';
 import { batchBlocksMax } from '../../../protocols/chain/messages.ts';
 import { writeBlobs } from '../../../protocols/chain/validator-acts.ts';
-import type { LedgerEvent } from '../../../protocols/ledger/blocks.ts';
+import type { LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
 import { save } from '../../define.ts';
 import type { BlockRecord, Stored, Write } from './context.ts';
 import type { Continuation, Step } from './step.ts';

@@ -5,12 +5,12 @@ import type { Checkpoint, Head } from '../../../protocols/chain/heads.ts';
 import type { Mempool } from '../../../protocols/chain/mempool.ts';
 import type { ChainOptions } from '../../../protocols/chain/options.ts';
 import type { LogEntry, Signer } from '../../../protocols/chain/vote-log.ts';
-import type { Block, Executed, Ledger, LedgerEvent } from '../../../protocols/ledger/blocks.ts';
-import type { SimplexOptions } from '../../../protocols/simplex/options.ts';
-import type { Voter } from '../../../protocols/simplex/rules.ts';
-import type { SchemeName } from '../../../protocols/simplex/signatures.ts';
-import type { Tally } from '../../../protocols/simplex/tally.ts';
-import type { Ballot, Certificate, Digest, Evidence, Vote } from '../../../protocols/simplex/votes.ts';
+import type { Block, Executed, Ledger, LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
+import type { SimplexOptions } from '../../../protocols/chain/simplex/options.ts';
+import type { Voter } from '../../../protocols/chain/simplex/rules.ts';
+import type { SchemeName } from '../../../protocols/chain/simplex/signatures.ts';
+import type { Tally } from '../../../protocols/chain/simplex/tally.ts';
+import type { Ballot, Certificate, Digest, Evidence, Vote } from '../../../protocols/chain/simplex/votes.ts';
 
 export type ByNode<Item> = { readonly [node: NodeId]: Item };
 

@@ -12,8 +12,8 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { ChainStatus } from '../../../protocols/chain/messages.ts';
 import { compareVote, resumeAfter, slotNumber } from '../../../protocols/chain/vote-log.ts';
 import type { Signer } from '../../../protocols/chain/vote-log.ts';
-import { votesOf } from '../../../protocols/simplex/tally.ts';
-import type { SignedBallot } from '../../../protocols/simplex/votes.ts';
+import { votesOf } from '../../../protocols/chain/simplex/tally.ts';
+import type { SignedBallot } from '../../../protocols/chain/simplex/votes.ts';
 import type { Continuation, Step } from './step.ts';
 
 export function statusFor(step: Step, peer: NodeId, asks: boolean): ChainStatus {

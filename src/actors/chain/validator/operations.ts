@@ -7,7 +7,7 @@ import type { OperationResults, Standing } from '../../../protocols/chain/operat
 import { readHandover, readStored } from '../../../protocols/chain/validator-acts.ts';
 import { provePossession, slotNumber } from '../../../protocols/chain/vote-log.ts';
 import type { Checkpoint } from '../../../protocols/chain/heads.ts';
-import type { Transaction } from '../../../protocols/ledger/transactions.ts';
+import type { Transaction } from '../../../protocols/chain/ledger/transactions.ts';
 import { answer, decline } from '../../define.ts';
 import { checkpointOf, proofOf, takeTransaction } from './serving.ts';
 import type { Continuation, Step } from './step.ts';

@@ -2,12 +2,12 @@
 import type { Message } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { slotNumber } from '../../../protocols/chain/vote-log.ts';
-import { blockDigest } from '../../../protocols/ledger/blocks.ts';
-import type { Block, Executed, Ledger } from '../../../protocols/ledger/blocks.ts';
-import { executeBlock } from '../../../protocols/ledger/execution.ts';
-import type { BlockFound, BlockWanted } from '../../../protocols/simplex/messages.ts';
-import { quorumIn } from '../../../protocols/simplex/votes.ts';
-import type { Digest, Member } from '../../../protocols/simplex/votes.ts';
+import { blockDigest } from '../../../protocols/chain/ledger/blocks.ts';
+import type { Block, Executed, Ledger } from '../../../protocols/chain/ledger/blocks.ts';
+import { executeBlock } from '../../../protocols/chain/ledger/execution.ts';
+import type { BlockFound, BlockWanted } from '../../../protocols/chain/simplex/messages.ts';
+import { quorumIn } from '../../../protocols/chain/simplex/votes.ts';
+import type { Digest, Member } from '../../../protocols/chain/simplex/votes.ts';
 import { statusFor } from './greeting.ts';
 import type { Step } from './step.ts';
 

@@ -13,11 +13,11 @@ import type { FinalBlocks, OpenedSnapshot } from '../../../protocols/chain/valid
 import { slotNumber } from '../../../protocols/chain/vote-log.ts';
 import type { OpenedLog } from '../../../protocols/chain/vote-log.ts';
 import { BlobRefSchema, CountSchema } from '../../../protocols/define.ts';
-import type { Ledger } from '../../../protocols/ledger/blocks.ts';
-import type { GenesisPlan } from '../../../protocols/ledger/genesis.ts';
-import { treeOf } from '../../../protocols/ledger/state-tree.ts';
-import type { SimplexOptions } from '../../../protocols/simplex/options.ts';
-import { firstVoter } from '../../../protocols/simplex/rules.ts';
+import type { Ledger } from '../../../protocols/chain/ledger/blocks.ts';
+import type { GenesisPlan } from '../../../protocols/chain/ledger/genesis.ts';
+import { treeOf } from '../../../protocols/chain/ledger/state-tree.ts';
+import type { SimplexOptions } from '../../../protocols/chain/simplex/options.ts';
+import { firstVoter } from '../../../protocols/chain/simplex/rules.ts';
 import { save } from '../../define.ts';
 import { batchAfter, blockKey } from './archive.ts';
 import type { BlockRecord, HandoverRecord, SnapshotRecord, ValidatorContext } from './context.ts';

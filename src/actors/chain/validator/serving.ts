@@ -5,10 +5,10 @@ import { holds, refusalOf, withTransaction } from '../../../protocols/chain/memp
 import { followTicks } from '../../../protocols/chain/messages.ts';
 import type { HeadWanted, HistoryWanted, ProofGiven, ProofWanted } from '../../../protocols/chain/messages.ts';
 import { checkBody } from '../../../protocols/chain/validator-acts.ts';
-import { nonceOf, sharedAdmissionRefusal } from '../../../protocols/ledger/execution.ts';
-import { prove, valueAt } from '../../../protocols/ledger/state-tree.ts';
-import { transactionId } from '../../../protocols/ledger/transactions.ts';
-import type { Transaction } from '../../../protocols/ledger/transactions.ts';
+import { nonceOf, sharedAdmissionRefusal } from '../../../protocols/chain/ledger/execution.ts';
+import { prove, valueAt } from '../../../protocols/chain/ledger/state-tree.ts';
+import { transactionId } from '../../../protocols/chain/ledger/transactions.ts';
+import type { Transaction } from '../../../protocols/chain/ledger/transactions.ts';
 import { answer, decline } from '../../define.ts';
 import { batchAfter, handoversBetween } from './archive.ts';
 import type { Continuation, Step } from './step.ts';

@@ -12,12 +12,12 @@ import type { BlocksGiven, ChainStatus, CheckpointGiven, HeadGiven, SnapshotGive
 import { checkHeadFrom, openSnapshot, readBlocks } from '../../../protocols/chain/validator-acts.ts';
 import type { FinalBlocks, OpenedSnapshot, Snapshot } from '../../../protocols/chain/validator-acts.ts';
 import { slotNumber } from '../../../protocols/chain/vote-log.ts';
-import type { Block, Ledger } from '../../../protocols/ledger/blocks.ts';
-import { executeBlock, ledgerOf } from '../../../protocols/ledger/execution.ts';
-import { treeOf } from '../../../protocols/ledger/state-tree.ts';
-import { certified } from '../../../protocols/simplex/messages.ts';
-import { totalPower } from '../../../protocols/simplex/votes.ts';
-import type { ValidatorSet } from '../../../protocols/simplex/votes.ts';
+import type { Block, Ledger } from '../../../protocols/chain/ledger/blocks.ts';
+import { executeBlock, ledgerOf } from '../../../protocols/chain/ledger/execution.ts';
+import { treeOf } from '../../../protocols/chain/ledger/state-tree.ts';
+import { certified } from '../../../protocols/chain/simplex/messages.ts';
+import { totalPower } from '../../../protocols/chain/simplex/votes.ts';
+import type { ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
 import { newestSnapshot, snapshotPeriod, store } from './archive.ts';
 import type { ToStore } from './archive.ts';
 import type { Claim, Sync } from './context.ts';

@@ -3,15 +3,15 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { certify, checkBody, checkCertificate } from '../../../protocols/chain/validator-acts.ts';
 import type { Certifying } from '../../../protocols/chain/validator-acts.ts';
 import { signVotes, slotNumber } from '../../../protocols/chain/vote-log.ts';
-import { evidenceRefusal } from '../../../protocols/ledger/execution.ts';
-import { ballotIn, blockProposed, certified, voteCast } from '../../../protocols/simplex/messages.ts';
-import type { Accused, CertificatesWanted, Certified, VoteCast } from '../../../protocols/simplex/messages.ts';
-import { isNews, onCertificate } from '../../../protocols/simplex/rules.ts';
-import type { Turn } from '../../../protocols/simplex/rules.ts';
-import { conflictOf, pileOf, withVote } from '../../../protocols/simplex/tally.ts';
-import type { HeldVote, Tally } from '../../../protocols/simplex/tally.ts';
-import { isSameBallot, isWellFormed, leaderOf, quorumIn } from '../../../protocols/simplex/votes.ts';
-import type { Ballot, Certificate, Evidence, SignedBallot, Vote } from '../../../protocols/simplex/votes.ts';
+import { evidenceRefusal } from '../../../protocols/chain/ledger/execution.ts';
+import { ballotIn, blockProposed, certified, voteCast } from '../../../protocols/chain/simplex/messages.ts';
+import type { Accused, CertificatesWanted, Certified, VoteCast } from '../../../protocols/chain/simplex/messages.ts';
+import { isNews, onCertificate } from '../../../protocols/chain/simplex/rules.ts';
+import type { Turn } from '../../../protocols/chain/simplex/rules.ts';
+import { conflictOf, pileOf, withVote } from '../../../protocols/chain/simplex/tally.ts';
+import type { HeldVote, Tally } from '../../../protocols/chain/simplex/tally.ts';
+import { isSameBallot, isWellFormed, leaderOf, quorumIn } from '../../../protocols/chain/simplex/votes.ts';
+import type { Ballot, Certificate, Evidence, SignedBallot, Vote } from '../../../protocols/chain/simplex/votes.ts';
 import type { Continuation, Step } from './step.ts';
 
 /** Votes are kept for so many views behind and ahead. Validators pass on certificates, so an honest vote is one view ahead at most. */

@@ -1,10 +1,10 @@
 /** A server that bills for more than it did, and a client that does not pay. */
 import { choose } from '../../../kernel/draws.ts';
-import type { Signable } from '../../../protocols/receipts/acts.ts';
-import { signReceipt } from '../../../protocols/receipts/acts.ts';
-import type { ServerQuestion } from '../../../protocols/receipts/earnings.ts';
-import type { Receipt } from '../../../protocols/receipts/receipt.ts';
-import { receiptsTicket } from '../../../protocols/receipts/turn.ts';
+import type { Signable } from '../../../protocols/inference/receipts/acts.ts';
+import { signReceipt } from '../../../protocols/inference/receipts/acts.ts';
+import type { ServerQuestion } from '../../../protocols/inference/receipts/earnings.ts';
+import type { Receipt } from '../../../protocols/inference/receipts/receipt.ts';
+import { receiptsTicket } from '../../../protocols/inference/receipts/turn.ts';
 import { defineAdversary } from '../../adversaries/define.ts';
 import { vault } from '../../define.ts';
 import { questionIn } from './terms.ts';

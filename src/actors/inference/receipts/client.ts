@@ -7,17 +7,17 @@ import type { Payload } from '../../../protocols/inference/messages.ts';
 import { payloadOf } from '../../../protocols/inference/payloads.ts';
 import { inputsOf } from '../../../protocols/inference/transcript.ts';
 import type { Seat, Stage, Transcript } from '../../../protocols/inference/transcript.ts';
-import { genesisPlanOf } from '../../../protocols/ledger/genesis.ts';
-import type { GenesisPlan } from '../../../protocols/ledger/genesis.ts';
-import { countersignReceipt, drawSalt } from '../../../protocols/receipts/acts.ts';
+import { genesisPlanOf } from '../../../protocols/chain/ledger/genesis.ts';
+import type { GenesisPlan } from '../../../protocols/chain/ledger/genesis.ts';
+import { countersignReceipt, drawSalt } from '../../../protocols/inference/receipts/acts.ts';
 import {
   accept, clientAnswered, convict, discard, duesDueAt, endRequest, firstDues, refuseReceipt, restoreDues, see, takeKept, takeSigned,
   takeWorkUnknown, tickDues,
-} from '../../../protocols/receipts/dues.ts';
-import type { ClientQuestion, Dues } from '../../../protocols/receipts/dues.ts';
-import type { ReceiptMessage } from '../../../protocols/receipts/messages.ts';
-import { clientStatus } from '../../../protocols/receipts/operations.ts';
-import { forgetServer } from '../../../protocols/receipts/reputation.ts';
+} from '../../../protocols/inference/receipts/dues.ts';
+import type { ClientQuestion, Dues } from '../../../protocols/inference/receipts/dues.ts';
+import type { ReceiptMessage } from '../../../protocols/inference/receipts/messages.ts';
+import { clientStatus } from '../../../protocols/inference/receipts/operations.ts';
+import { forgetServer } from '../../../protocols/inference/receipts/reputation.ts';
 import { answer, decline, reject, vault } from '../../define.ts';
 import type { RoleEvent } from '../../define.ts';
 import type { Part, Turn } from '../turn.ts';

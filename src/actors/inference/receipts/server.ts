@@ -2,13 +2,13 @@
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { LayerStep, Payload } from '../../../protocols/inference/messages.ts';
-import { checkReceipt, signReceipt } from '../../../protocols/receipts/acts.ts';
+import { checkReceipt, signReceipt } from '../../../protocols/inference/receipts/acts.ts';
 import {
   admit, charge, earningsDueAt, firstEarnings, offerReceipt, receiptSaved, restoreEarnings, serverAnswered, takeCountersigned, tickEarnings,
-} from '../../../protocols/receipts/earnings.ts';
-import type { Earnings, ServerQuestion } from '../../../protocols/receipts/earnings.ts';
-import type { ReceiptMessage } from '../../../protocols/receipts/messages.ts';
-import { serverStatus } from '../../../protocols/receipts/operations.ts';
+} from '../../../protocols/inference/receipts/earnings.ts';
+import type { Earnings, ServerQuestion } from '../../../protocols/inference/receipts/earnings.ts';
+import type { ReceiptMessage } from '../../../protocols/inference/receipts/messages.ts';
+import { serverStatus } from '../../../protocols/inference/receipts/operations.ts';
 import { clientNeeds } from '../../chain/client/chart.ts';
 import { answer, reject } from '../../define.ts';
 import type { RoleEvent } from '../../define.ts';

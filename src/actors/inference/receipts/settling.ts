@@ -4,9 +4,9 @@
  */
 import type { Stamp, StartInput } from '../../../kernel/contract.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { isLess } from '../../../protocols/ledger/amounts.ts';
-import { nextToSettle, settlementEnded, writeOffSmall } from '../../../protocols/receipts/earnings.ts';
-import type { Earnings } from '../../../protocols/receipts/earnings.ts';
+import { isLess } from '../../../protocols/chain/ledger/amounts.ts';
+import { nextToSettle, settlementEnded, writeOffSmall } from '../../../protocols/inference/receipts/earnings.ts';
+import type { Earnings } from '../../../protocols/inference/receipts/earnings.ts';
 import { embeddedClient } from '../../chain/client/chart.ts';
 import type { EmbeddedContext } from '../../chain/client/chart.ts';
 import { definePart } from '../../chain/client/part.ts';

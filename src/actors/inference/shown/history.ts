@@ -3,8 +3,8 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { inIdOrder } from '../../../kernel/ids.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import type { Span } from '../../../protocols/placement/spans.ts';
-import { spanWords } from '../../../protocols/placement/words.ts';
+import type { Span } from '../../../protocols/inference/placement/spans.ts';
+import { spanWords } from '../../../protocols/inference/placement/words.ts';
 import type { ViewChange, ViewObservation, ViewTone } from '../../system-view.ts';
 import { numberIn, textIn } from '../../view-fields.ts';
 

@@ -3,7 +3,7 @@ import { counted, printable } from '../../../kernel/plain-words.ts';
 import { tableOf } from '../../../kernel/table.ts';
 import type { Cell, Table } from '../../../kernel/table.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { spanWords } from '../../../protocols/placement/words.ts';
+import { spanWords } from '../../../protocols/inference/placement/words.ts';
 import type { ReportDefinition, ReportReader } from '../../system.ts';
 import { ReceiptsByServer, receiptsListing } from '../receipts/report.ts';
 import { InferenceHistory, paceOf, secondsOf } from './history.ts';

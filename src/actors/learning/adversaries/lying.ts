@@ -2,9 +2,9 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent } from '../../../kernel/contract.ts';
-import { trainPrivatelyTask } from '../../../protocols/private-training/tasks.ts';
-import type { TrainingOptions } from '../../../protocols/training/options.ts';
-import { updateFields } from '../../../protocols/training/strategy.ts';
+import { trainPrivatelyTask } from '../../../protocols/learning/private-training/tasks.ts';
+import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
+import { updateFields } from '../../../protocols/learning/training/strategy.ts';
 import type { IssuedCommand } from '../../define.ts';
 import { changedResult } from '../../adversaries/define.ts';
 

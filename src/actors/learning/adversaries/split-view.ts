@@ -5,11 +5,11 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { inIdOrder } from '../../../kernel/ids.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { beginUnmasking } from '../../../protocols/private-training/leader-acts.ts';
-import type { Progress } from '../../../protocols/private-training/leader-acts.ts';
-import { sumsSecurely } from '../../../protocols/private-training/options.ts';
-import type { SumAsked } from '../../../protocols/secure-sum/messages.ts';
-import type { Bodies } from '../../../protocols/secure-sum/server.ts';
+import { beginUnmasking } from '../../../protocols/learning/private-training/leader-acts.ts';
+import type { Progress } from '../../../protocols/learning/private-training/leader-acts.ts';
+import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
+import type { SumAsked } from '../../../protocols/learning/secure-sum/messages.ts';
+import type { Bodies } from '../../../protocols/learning/secure-sum/server.ts';
 import { defineAdversary, ownPrefix } from '../../adversaries/define.ts';
 import type { AdversaryCommand } from '../../adversaries/define.ts';
 import { send, vault } from '../../define.ts';

@@ -2,22 +2,22 @@
  * An aggregator as a member of the committee: what it receives, saves and proposes there, and what it does once an
  * entry is committed.
  *
- * The protocol itself is protocols/round-commit. Everything committed in a step is applied in that step: the ledger
+ * The protocol itself is protocols/learning/round-commit. Everything committed in a step is applied in that step: the ledger
  * advances, rounds open, checkpoints are taken.
  */
 import { buggify } from '../../../kernel/buggify.ts';
-import { defined, serverStateOf } from '../../../protocols/round-commit/carried.ts';
-import type { ServerState } from '../../../protocols/round-commit/carried.ts';
+import { defined, serverStateOf } from '../../../protocols/learning/round-commit/carried.ts';
+import type { ServerState } from '../../../protocols/learning/round-commit/carried.ts';
 import {
   askStandings, electionTimedOut, giveUpLead, heartbeatDue, isRoundCommitKind, offerEvidence, propose, receive, restoreMember, saveAgain,
   saveCheckpoint, takeSaved, takeSaveFailed,
-} from '../../../protocols/round-commit/committee.ts';
+} from '../../../protocols/learning/round-commit/committee.ts';
 import { committedAfter, entriesAfter, heldIndex } from '../../../protocols/raft/rules.ts';
-import { applyEntry, changedWorkers } from '../../../protocols/round-commit/ledger.ts';
-import type { HeldEntry, Outcome } from '../../../protocols/round-commit/committee.ts';
-import type { CheckpointState, LogCommand, Evidence, RoundCommitMessage } from '../../../protocols/round-commit/messages.ts';
+import { applyEntry, changedWorkers } from '../../../protocols/learning/round-commit/ledger.ts';
+import type { HeldEntry, Outcome } from '../../../protocols/learning/round-commit/committee.ts';
+import type { CheckpointState, LogCommand, Evidence, RoundCommitMessage } from '../../../protocols/learning/round-commit/messages.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { workersPerCheckpointMax } from '../../../protocols/round-commit/sizes.ts';
+import { workersPerCheckpointMax } from '../../../protocols/learning/round-commit/sizes.ts';
 import { record } from '../../define.ts';
 import { reportEvaluation } from './assessing.ts';
 import { adopt, isLarge, leads, patch, seat, step } from './context.ts';

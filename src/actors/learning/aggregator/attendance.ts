@@ -4,9 +4,9 @@
  * The chart queries this after every input. So that a heartbeat does not scan all workers, the tally is cached for the
  * newest roster and updated when one row changes. It depends only on the roster: any other roster is counted again.
  */
-import type { CountedUpdate } from '../../../protocols/round-commit/messages.ts';
-import { isAwaited } from '../../../protocols/work-sharing/rules.ts';
-import type { ServedWorker, TakenUpdate } from '../../../protocols/work-sharing/rules.ts';
+import type { CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
+import { isAwaited } from '../../../protocols/learning/work-sharing/rules.ts';
+import type { ServedWorker, TakenUpdate } from '../../../protocols/learning/work-sharing/rules.ts';
 import { rowOf, withRow } from '../roster.ts';
 import type { Roster } from '../roster.ts';
 

@@ -384,7 +384,7 @@ const stateOfLead = ({ lead }: Regions): string | undefined => (typeof lead === 
  *
  * The protocols compute plain values, and the chart follows them through its guards. A wrong guard leaves the chart in
  * a stale state, with the wrong timers and entry actions. Later steps often repair that, so only these checks reveal
- * it. They concern one node; the committee's properties are in protocols/round-commit.
+ * it. They concern one node; the committee's properties are in protocols/learning/round-commit.
  */
 export const aggregatorAgreements: readonly ChartAgreement[] = [
   agreement("the seat is where the committee's protocol stands", ({ seat }, { agreement: { standing } }) =>

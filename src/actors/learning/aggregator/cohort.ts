@@ -6,8 +6,8 @@
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { rememberedByIdentity } from '../../../protocols/remembered.ts';
-import { openSelection } from '../../../protocols/round-commit/ledger.ts';
-import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
+import { openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
+import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { record } from '../../define.ts';
 import { mapRows } from '../roster.ts';
 import { patch } from './context.ts';

@@ -2,7 +2,7 @@
  * The state of an aggregator: its member of the committee, the workers that it serves, and, while it leads, the parts
  * that the others offer.
  *
- * Only committed state is durable (protocols/round-commit keeps it on disk): the model of each round, who takes part,
+ * Only committed state is durable (protocols/learning/round-commit keeps it on disk): the model of each round, who takes part,
  * and the end. Updates of an open round are in memory; workers keep theirs until the next round opens, so that an
  * aggregator that takes a worker over asks it again.
  */
@@ -15,27 +15,27 @@ import type { Micros } from '../../../kernel/time.ts';
 import { leastUpdates } from '../../../ml/rules/aggregation-rule.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
-import type { MembershipMessage } from '../../../protocols/membership/messages.ts';
-import type { Pulse } from '../../../protocols/membership/suspicion.ts';
-import type { UnmaskedTotal } from '../../../protocols/private-training/leader-acts.ts';
-import type { ServerState } from '../../../protocols/round-commit/carried.ts';
-import type { Outcome, RoundCommitState } from '../../../protocols/round-commit/committee.ts';
-import { firstMember } from '../../../protocols/round-commit/committee.ts';
-import { firstLedger } from '../../../protocols/round-commit/ledger.ts';
-import type { CheckpointState, Evidence, RoundCommitMessage } from '../../../protocols/round-commit/messages.ts';
-import { committeeOptionsOf } from '../../../protocols/round-commit/options.ts';
-import type { CommitteeOptions } from '../../../protocols/round-commit/options.ts';
-import { listsAreBlobs } from '../../../protocols/round-commit/sizes.ts';
-import type { SecureSumMessage } from '../../../protocols/secure-sum/messages.ts';
-import type { Bodies, Serving } from '../../../protocols/secure-sum/server.ts';
+import type { MembershipMessage } from '../../../protocols/learning/membership/messages.ts';
+import type { Pulse } from '../../../protocols/learning/membership/suspicion.ts';
+import type { UnmaskedTotal } from '../../../protocols/learning/private-training/leader-acts.ts';
+import type { ServerState } from '../../../protocols/learning/round-commit/carried.ts';
+import type { Outcome, RoundCommitState } from '../../../protocols/learning/round-commit/committee.ts';
+import { firstMember } from '../../../protocols/learning/round-commit/committee.ts';
+import { firstLedger } from '../../../protocols/learning/round-commit/ledger.ts';
+import type { CheckpointState, Evidence, RoundCommitMessage } from '../../../protocols/learning/round-commit/messages.ts';
+import { committeeOptionsOf } from '../../../protocols/learning/round-commit/options.ts';
+import type { CommitteeOptions } from '../../../protocols/learning/round-commit/options.ts';
+import { listsAreBlobs } from '../../../protocols/learning/round-commit/sizes.ts';
+import type { SecureSumMessage } from '../../../protocols/learning/secure-sum/messages.ts';
+import type { Bodies, Serving } from '../../../protocols/learning/secure-sum/server.ts';
 import type { SignedFrame } from '../../../protocols/signed-frames.ts';
-import { maskedBytesOf } from '../../../protocols/training/blob-sizes.ts';
-import type { TrainingMessage } from '../../../protocols/training/messages.ts';
-import { declaredCount, trainingOptionsOf } from '../../../protocols/training/options.ts';
-import type { TrainingOptions } from '../../../protocols/training/options.ts';
-import { vectorsOfUpdate } from '../../../protocols/training/strategy.ts';
-import type { PartOffered, WorkSharingMessage } from '../../../protocols/work-sharing/messages.ts';
-import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
+import { maskedBytesOf } from '../../../protocols/learning/training/blob-sizes.ts';
+import type { TrainingMessage } from '../../../protocols/learning/training/messages.ts';
+import { declaredCount, trainingOptionsOf } from '../../../protocols/learning/training/options.ts';
+import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
+import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.ts';
+import type { PartOffered, WorkSharingMessage } from '../../../protocols/learning/work-sharing/messages.ts';
+import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import type { IssuedCommand, RoleEvent } from '../../define.ts';
 import { act, stampOf } from '../../define.ts';
 import { seatGuards } from '../../raft/seat.ts';

@@ -8,12 +8,12 @@
 import type { NodeId } from '../../../kernel/ids.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { firstPulse } from '../../../protocols/membership/suspicion.ts';
-import { admissionOf, changedWorkers, countTakingPart, takesPart, takingPart } from '../../../protocols/round-commit/ledger.ts';
-import type { CheckpointState } from '../../../protocols/round-commit/messages.ts';
-import { isUnderWay, lostWithLink, paceAfter, sentNow } from '../../../protocols/training/transfers.ts';
-import { membersFor, workersOf } from '../../../protocols/work-sharing/rules.ts';
-import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
+import { firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
+import { admissionOf, changedWorkers, countTakingPart, takesPart, takingPart } from '../../../protocols/learning/round-commit/ledger.ts';
+import type { CheckpointState } from '../../../protocols/learning/round-commit/messages.ts';
+import { isUnderWay, lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
+import { membersFor, workersOf } from '../../../protocols/learning/work-sharing/rules.ts';
+import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { compute, record, send } from '../../define.ts';
 import { mapRows, rosterOf, rowOf } from '../roster.ts';
 import { awaitsAny, withWorker } from './attendance.ts';

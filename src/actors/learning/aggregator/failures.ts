@@ -4,10 +4,10 @@
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
-import { defined } from '../../../protocols/round-commit/carried.ts';
-import { countTakingPart } from '../../../protocols/round-commit/ledger.ts';
-import { whyNoQuorum } from '../../../protocols/work-sharing/rules.ts';
-import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
+import { defined } from '../../../protocols/learning/round-commit/carried.ts';
+import { countTakingPart } from '../../../protocols/learning/round-commit/ledger.ts';
+import { whyNoQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
+import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { record, reject } from '../../define.ts';
 import { rowOf } from '../roster.ts';
 import { withWorker } from './attendance.ts';

@@ -7,9 +7,9 @@
 import type { NodeId } from '../../../kernel/ids.ts';
 import { inIdOrder } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { beat, firstPulse, isSuspect } from '../../../protocols/membership/suspicion.ts';
-import { partsNow } from '../../../protocols/work-sharing/rules.ts';
-import { publish } from '../../../protocols/round-commit/committee.ts';
+import { beat, firstPulse, isSuspect } from '../../../protocols/learning/membership/suspicion.ts';
+import { partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
+import { publish } from '../../../protocols/learning/round-commit/committee.ts';
 import { record } from '../../define.ts';
 import { mapRows, rosterOf, rowOf, withRow } from '../roster.ts';
 import { adopt, leads, patch } from './context.ts';

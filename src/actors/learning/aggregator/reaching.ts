@@ -7,9 +7,9 @@
 import { parseNodeId } from '../../../kernel/ids.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { giveUpLead } from '../../../protocols/round-commit/committee.ts';
-import { takesPart } from '../../../protocols/round-commit/ledger.ts';
-import { patienceUs } from '../../../protocols/training/transfers.ts';
+import { giveUpLead } from '../../../protocols/learning/round-commit/committee.ts';
+import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
+import { patienceUs } from '../../../protocols/learning/training/transfers.ts';
 import { record, reject, send } from '../../define.ts';
 import { findRow, putRow } from '../roster-tree.ts';
 import { rosterOf } from '../roster.ts';

@@ -5,11 +5,11 @@
  */
 import { present } from '../../../kernel/assert.ts';
 import { leastUpdates, refusalOf } from '../../../ml/rules/aggregation-rule.ts';
-import { countTakingPart, openSelection, quorumBaseOf, takingPart } from '../../../protocols/round-commit/ledger.ts';
-import { selectTask } from '../../../protocols/round-commit/selection-tasks.ts';
-import type { Drawn, SelectInput } from '../../../protocols/round-commit/selection-tasks.ts';
-import { workersPerRound } from '../../../protocols/training/participation.ts';
-import { quorumOf } from '../../../protocols/training/rules.ts';
+import { countTakingPart, openSelection, quorumBaseOf, takingPart } from '../../../protocols/learning/round-commit/ledger.ts';
+import { selectTask } from '../../../protocols/learning/round-commit/selection-tasks.ts';
+import type { Drawn, SelectInput } from '../../../protocols/learning/round-commit/selection-tasks.ts';
+import { workersPerRound } from '../../../protocols/learning/training/participation.ts';
+import { quorumOf } from '../../../protocols/learning/training/rules.ts';
 import { compute, record } from '../../define.ts';
 import { rowsIn } from '../roster-tree.ts';
 import { isProposed, proposeCommand } from './agreement.ts';

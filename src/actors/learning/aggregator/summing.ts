@@ -1,5 +1,5 @@
 /**
- * How a leader runs the secure sum of a round (protocols/secure-sum).
+ * How a leader runs the secure sum of a round (protocols/learning/secure-sum).
  *
  * First it has the workers exchange keys and shares. Those that did are the round's selection, which the committee decides together with
  * the sum's transcript. Masked updates then travel like plain ones, and members add them up to parts that are still masked. At last the
@@ -13,17 +13,17 @@ import { inIdOrder } from '../../../kernel/ids.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { leastUpdates, refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { sampleWorkers, selectionKey } from '../../../ml/selection/sampling.ts';
-import { beginUnmasking, finishStep, inviteWorkers } from '../../../protocols/private-training/leader-acts.ts';
-import type { Progress } from '../../../protocols/private-training/leader-acts.ts';
-import { defined, serverStateOf } from '../../../protocols/round-commit/carried.ts';
-import { countTakingPart, openSelection, quorumBaseOf, takingPart } from '../../../protocols/round-commit/ledger.ts';
-import type { SecureSumOptions } from '../../../protocols/secure-sum/options.ts';
-import type { Serving } from '../../../protocols/secure-sum/server.ts';
-import { maskedLengthOf } from '../../../protocols/training/blob-sizes.ts';
-import { wordsOf } from '../../../protocols/training/messages.ts';
-import { workersPerRound } from '../../../protocols/training/participation.ts';
-import type { FailedWorkers } from '../../../protocols/work-sharing/messages.ts';
-import { hasQuorum, whyNoQuorum } from '../../../protocols/work-sharing/rules.ts';
+import { beginUnmasking, finishStep, inviteWorkers } from '../../../protocols/learning/private-training/leader-acts.ts';
+import type { Progress } from '../../../protocols/learning/private-training/leader-acts.ts';
+import { defined, serverStateOf } from '../../../protocols/learning/round-commit/carried.ts';
+import { countTakingPart, openSelection, quorumBaseOf, takingPart } from '../../../protocols/learning/round-commit/ledger.ts';
+import type { SecureSumOptions } from '../../../protocols/learning/secure-sum/options.ts';
+import type { Serving } from '../../../protocols/learning/secure-sum/server.ts';
+import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
+import { wordsOf } from '../../../protocols/learning/training/messages.ts';
+import { workersPerRound } from '../../../protocols/learning/training/participation.ts';
+import type { FailedWorkers } from '../../../protocols/learning/work-sharing/messages.ts';
+import { hasQuorum, whyNoQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
 import { observe, send, vault } from '../../define.ts';
 import { proposeCommand } from './agreement.ts';
 import { clipOf, fewestMasked, patch, ruleWithout, step } from './context.ts';

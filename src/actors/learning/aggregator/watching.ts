@@ -1,11 +1,11 @@
 /** How an aggregator detects dead nodes: it checks from time to time which ones have been silent for too long. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { isSuspect, resumeAfterPause, watcherPauseUs } from '../../../protocols/membership/suspicion.ts';
-import type { Pulse } from '../../../protocols/membership/suspicion.ts';
-import { forgetUnverified, toVerify } from '../../../protocols/round-commit/committee.ts';
-import { logEntriesMax } from '../../../protocols/round-commit/sizes.ts';
-import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
+import { isSuspect, resumeAfterPause, watcherPauseUs } from '../../../protocols/learning/membership/suspicion.ts';
+import type { Pulse } from '../../../protocols/learning/membership/suspicion.ts';
+import { forgetUnverified, toVerify } from '../../../protocols/learning/round-commit/committee.ts';
+import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts';
+import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { record } from '../../define.ts';
 import { mapRows } from '../roster.ts';
 import { settle } from './agreement.ts';

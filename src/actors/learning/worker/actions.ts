@@ -2,9 +2,9 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { present } from '../../../kernel/assert.ts';
 import { choose } from '../../../kernel/draws.ts';
-import { wordsOf } from '../../../protocols/training/messages.ts';
-import { rendezvousAvoiding } from '../../../protocols/training/rules.ts';
-import { lostWithLink, paceAfter, sentNow } from '../../../protocols/training/transfers.ts';
+import { wordsOf } from '../../../protocols/learning/training/messages.ts';
+import { rendezvousAvoiding } from '../../../protocols/learning/training/rules.ts';
+import { lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
 import { act, compute, record, reject, save, send, stampOf } from '../../define.ts';
 import type { Effects, IssuedCommand } from '../../define.ts';
 import { deviceReportOf, repeatedDeviceReport } from '../device-reports.ts';

@@ -8,7 +8,7 @@ import { present } from '../../../kernel/assert.ts';
 import { compressionName } from '../../../ml/compression/compression.ts';
 import { compressUpdateTask } from '../../../ml/tasks/compressed-updates.ts';
 import type { CompressedUpdate } from '../../../ml/tasks/compressed-updates.ts';
-import { updateFields } from '../../../protocols/training/strategy.ts';
+import { updateFields } from '../../../protocols/learning/training/strategy.ts';
 import { act, compute, record } from '../../define.ts';
 import type { WorkerContext, WorkerEvent } from './context.ts';
 

@@ -1,6 +1,6 @@
 /**
  * A worker in a private training: it keeps its rows sealed, asks its vault before each training, masks its update, and answers the
- * leader's requests for the secure sum. The vault decides all that concerns secrets (protocols/private-training/worker-acts).
+ * leader's requests for the secure sum. The vault decides all that concerns secrets (protocols/learning/private-training/worker-acts).
  */
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
@@ -11,15 +11,15 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
 import { unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
-import { trainPrivatelyTask } from '../../../protocols/private-training/tasks.ts';
+import { trainPrivatelyTask } from '../../../protocols/learning/private-training/tasks.ts';
 import {
   applyWithdrawals, checkRows, checkSum, maskUpdate, openShard, refusalWords, sealShard,
-} from '../../../protocols/private-training/worker-acts.ts';
-import type { Holding, OpenedShard, Terms, Withdrawn } from '../../../protocols/private-training/worker-acts.ts';
-import { answerRequest } from '../../../protocols/secure-sum/client.ts';
-import type { ClientAnswer } from '../../../protocols/secure-sum/client.ts';
-import type { Place } from '../../../protocols/secure-sum/messages.ts';
-import { maskedLengthOf } from '../../../protocols/training/blob-sizes.ts';
+} from '../../../protocols/learning/private-training/worker-acts.ts';
+import type { Holding, OpenedShard, Terms, Withdrawn } from '../../../protocols/learning/private-training/worker-acts.ts';
+import { answerRequest } from '../../../protocols/learning/secure-sum/client.ts';
+import type { ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
+import type { Place } from '../../../protocols/learning/secure-sum/messages.ts';
+import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
 import { act, compute, observe, reject, save, send, stampOf, vault } from '../../define.ts';
 import type { Effects, IssuedCommand } from '../../define.ts';
 import { basisOf, shardKey } from './context.ts';

@@ -1,14 +1,14 @@
 /** An auditor's finding: by the worker's openings, or by repeating the lease where it gets none that it can read. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { drawCheckSeed } from '../../../protocols/market-exchange/acts.ts';
-import { bundleBatchesMax } from '../../../protocols/market-exchange/messages.ts';
-import { checkFitTask, checkTask } from '../../../protocols/market-exchange/tasks.ts';
-import type { Checked } from '../../../protocols/market-exchange/tasks.ts';
+import { drawCheckSeed } from '../../../protocols/market/exchange/acts.ts';
+import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
+import { checkFitTask, checkTask } from '../../../protocols/market/exchange/tasks.ts';
+import type { Checked } from '../../../protocols/market/exchange/tasks.ts';
 import { repetitionBlocks } from '../../../protocols/market/duties.ts';
 import type { Lease } from '../../../protocols/market/entries.ts';
 import { auditResponseOf, exposureOf, falseSegmentOf, trainedSteps } from '../../../protocols/market/strategies.ts';
 import type { Exposure } from '../../../protocols/market/strategies.ts';
-import { segmentOf } from '../../../protocols/work-proof/terms.ts';
+import { segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { repeatedLease } from '../party/disputing.ts';

@@ -1,8 +1,8 @@
 /** The turn of an auditor: its membership, its secrets for the beacon, and its audits. */
 import { fromHex } from '../../../kernel/bytes.ts';
-import { wholeBps } from '../../../protocols/ledger/amounts.ts';
-import { digestOf } from '../../../protocols/ledger/blocks.ts';
-import { Draft } from '../../../protocols/ledger/draft.ts';
+import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
+import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
+import { Draft } from '../../../protocols/chain/ledger/draft.ts';
 import { commitmentTo } from '../../../protocols/market/beacon.ts';
 import type { CallOf } from '../../../protocols/market/calls.ts';
 import { dutyOf, owesSecret } from '../../../protocols/market/duties.ts';
@@ -12,9 +12,9 @@ import { tokensOf } from '../../../protocols/market/profits.ts';
 import { callMarket, endMarketBlock } from '../../../protocols/market/rules.ts';
 import { auditResponseOf, withholdsSecret } from '../../../protocols/market/strategies.ts';
 import type { Response } from '../../../protocols/market/strategies.ts';
-import type { Digest } from '../../../protocols/simplex/votes.ts';
-import { checkSegment, openSegment } from '../../../protocols/work-proof/audits.ts';
-import { segmentCount, segmentOf } from '../../../protocols/work-proof/terms.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { checkSegment, openSegment } from '../../../protocols/market/work-proof/audits.ts';
+import { segmentCount, segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import { playDispute } from './disputes.ts';
 import type { Floor, Leased, Participant } from './floor.ts';
 import { exposureAt, mayWithdraw } from './worker.ts';

@@ -3,9 +3,9 @@ import { defenderOf, firstHalfOf, nextPartOf } from '../../../protocols/market/d
 import type { Duty } from '../../../protocols/market/duties.ts';
 import type { Dispute, MarketJob } from '../../../protocols/market/entries.ts';
 import { claimedState } from '../../../protocols/market/strategies.ts';
-import { witnessOf } from '../../../protocols/work-proof/referee.ts';
-import { stateDigest } from '../../../protocols/work-proof/terms.ts';
-import { stateAfter } from '../../../protocols/work-proof/training.ts';
+import { witnessOf } from '../../../protocols/market/work-proof/referee.ts';
+import { stateDigest } from '../../../protocols/market/work-proof/terms.ts';
+import { stateAfter } from '../../../protocols/market/work-proof/training.ts';
 import type { Floor, Leased, Participant } from './floor.ts';
 
 /** The state before `step`, as a party has it. The worker keeps to its report, and the others train from where the dispute begins. */

@@ -1,11 +1,11 @@
 /** The state of a marketplace, and the floor on which its participants act while one block is made. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { digestOf } from '../../../protocols/ledger/blocks.ts';
-import type { Ledger } from '../../../protocols/ledger/blocks.ts';
-import { accountKey, entryAt } from '../../../protocols/ledger/entries.ts';
-import type { Key } from '../../../protocols/ledger/entries.ts';
-import type { Action } from '../../../protocols/ledger/transactions.ts';
+import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
+import type { Ledger } from '../../../protocols/chain/ledger/blocks.ts';
+import { accountKey, entryAt } from '../../../protocols/chain/ledger/entries.ts';
+import type { Key } from '../../../protocols/chain/ledger/entries.ts';
+import type { Action } from '../../../protocols/chain/ledger/transactions.ts';
 import type { Call } from '../../../protocols/market/calls.ts';
 import { marketJobKey } from '../../../protocols/market/entries.ts';
 import type { Lease, MarketJob } from '../../../protocols/market/entries.ts';
@@ -15,8 +15,8 @@ import type { Effort, Profits, Reports } from '../../../protocols/market/profits
 import type { Player, Side, Strategy } from '../../../protocols/market/strategies.ts';
 import { costOf } from '../../../protocols/market/workload.ts';
 import type { Workload } from '../../../protocols/market/workload.ts';
-import type { Digest } from '../../../protocols/simplex/votes.ts';
-import type { Terms, Work } from '../../../protocols/work-proof/terms.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import type { Terms, Work } from '../../../protocols/market/work-proof/terms.ts';
 import { observe } from '../../define.ts';
 import type { IssuedCommand } from '../../define.ts';
 import type { MarketplaceOptions } from './options.ts';

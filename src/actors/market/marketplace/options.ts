@@ -4,7 +4,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { between, SectionRefused } from '../../../protocols/define.ts';
 import type { PrepareInput, SectionDefinition } from '../../../protocols/define.ts';
 import { notWith } from '../../../protocols/idle-keys.ts';
-import { ledgerOptionsOf } from '../../../protocols/ledger/options.ts';
+import { ledgerOptionsOf } from '../../../protocols/chain/ledger/options.ts';
 import { rosterMax } from '../../../protocols/market/members.ts';
 import { gasMax } from '../../../protocols/market/parameters.ts';
 import { checkTrade } from '../../../protocols/market/trade.ts';

@@ -1,7 +1,7 @@
 /** What a marketplace reports when its last job has ended, as measures for expectations and studies. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Measure } from '../../../protocols/define.ts';
-import { wholeBps } from '../../../protocols/ledger/amounts.ts';
+import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
 import { deterrenceOf } from '../../../protocols/market/deterrence.ts';
 import { perHead, statementsOf } from '../../../protocols/market/profits.ts';
 import type { Statement } from '../../../protocols/market/profits.ts';

@@ -1,5 +1,5 @@
 /** The turn of a sponsor: its consent, its drafts and their funding, and the review of each lease. */
-import { wholeBps } from '../../../protocols/ledger/amounts.ts';
+import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
 import { drawBelow } from '../../../protocols/market/draws.ts';
 import { dutyOf } from '../../../protocols/market/duties.ts';
 import { consentKey, jobIdOf, pricesKey, sponsorKey } from '../../../protocols/market/entries.ts';
@@ -11,9 +11,9 @@ import { reviewResponseOf } from '../../../protocols/market/strategies.ts';
 import { rewardOf } from '../../../protocols/market/workload.ts';
 import { grantConsent } from '../../../protocols/personal-data/consent.ts';
 import { rememberedByText } from '../../../protocols/remembered.ts';
-import { makeJob } from '../../../protocols/work-proof/kinds.ts';
-import { stateDigest } from '../../../protocols/work-proof/terms.ts';
-import { stateAfter } from '../../../protocols/work-proof/training.ts';
+import { makeJob } from '../../../protocols/market/work-proof/kinds.ts';
+import { stateDigest } from '../../../protocols/market/work-proof/terms.ts';
+import { stateAfter } from '../../../protocols/market/work-proof/training.ts';
 import { playDispute } from './disputes.ts';
 import type { Floor, Leased, Participant } from './floor.ts';
 

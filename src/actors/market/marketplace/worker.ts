@@ -1,6 +1,6 @@
 /** The turn of a worker: its identities and their tickets, and its leases. */
-import { parametersKey, reputationKey } from '../../../protocols/ledger/entries.ts';
-import { decayed } from '../../../protocols/ledger/reputation.ts';
+import { parametersKey, reputationKey } from '../../../protocols/chain/ledger/entries.ts';
+import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
 import { ticketChallenge, ticketTarget } from '../../../protocols/market/admission.ts';
 import { dutyOf, revealOf } from '../../../protocols/market/duties.ts';
 import { admissionKey, memberKey } from '../../../protocols/market/entries.ts';
@@ -10,9 +10,9 @@ import {
   acceptsOffer, claimedCheckpoints, dropsLease, exposureOf, falseSegmentOf, reveals, slotsOf, trainedSteps,
 } from '../../../protocols/market/strategies.ts';
 import type { Exposure } from '../../../protocols/market/strategies.ts';
-import { rootOfCheckpoints } from '../../../protocols/work-proof/commitments.ts';
-import { solveTicket, ticketGas } from '../../../protocols/work-proof/difficulty.ts';
-import { segmentOf, stateDigest } from '../../../protocols/work-proof/terms.ts';
+import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
+import { solveTicket, ticketGas } from '../../../protocols/market/work-proof/difficulty.ts';
+import { segmentOf, stateDigest } from '../../../protocols/market/work-proof/terms.ts';
 import { playDispute } from './disputes.ts';
 import { accountOf } from './floor.ts';
 import type { Floor, Identity, Leased, Participant } from './floor.ts';

@@ -1,13 +1,13 @@
 /** The moves of a dispute. Each side computes from the nearest true state that it holds. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { signPart } from '../../../protocols/market-exchange/acts.ts';
-import { trainTask, witnessTask } from '../../../protocols/market-exchange/tasks.ts';
-import type { Trained } from '../../../protocols/market-exchange/tasks.ts';
+import { signPart } from '../../../protocols/market/exchange/acts.ts';
+import { trainTask, witnessTask } from '../../../protocols/market/exchange/tasks.ts';
+import type { Trained } from '../../../protocols/market/exchange/tasks.ts';
 import { partBytes } from '../../../protocols/market/calls.ts';
 import { uploadsMax } from '../../../protocols/market/disputes.ts';
 import { firstHalfOf } from '../../../protocols/market/duties.ts';
 import { uploadsKey } from '../../../protocols/market/entries.ts';
-import { segmentCount, segmentOf } from '../../../protocols/work-proof/terms.ts';
+import { segmentCount, segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import { read } from '../../chain/client/reader.ts';
 import { bundleLabel } from './exchange.ts';
 import { itemOf, made, putState, stateOf } from './folders.ts';

@@ -1,14 +1,14 @@
 /** Asks other parties for a job's blobs, and serves those that the ledger entitles. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { bundleBytesMax } from '../../../protocols/market-exchange/messages.ts';
-import type { Given, Wanted } from '../../../protocols/market-exchange/messages.ts';
-import { mayHave } from '../../../protocols/market-exchange/rules.ts';
-import { checkBundleTask } from '../../../protocols/market-exchange/tasks.ts';
+import { bundleBytesMax } from '../../../protocols/market/exchange/messages.ts';
+import type { Given, Wanted } from '../../../protocols/market/exchange/messages.ts';
+import { mayHave } from '../../../protocols/market/exchange/rules.ts';
+import { checkBundleTask } from '../../../protocols/market/exchange/tasks.ts';
 import { memberKey } from '../../../protocols/market/entries.ts';
-import type { Digest } from '../../../protocols/simplex/votes.ts';
-import { openingBytesMax } from '../../../protocols/work-proof/audits.ts';
-import { witnessBytesMax } from '../../../protocols/work-proof/referee.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { openingBytesMax } from '../../../protocols/market/work-proof/audits.ts';
+import { witnessBytesMax } from '../../../protocols/market/work-proof/referee.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';

@@ -1,10 +1,10 @@
 /** How a provider becomes a member, and returns from a pause. */
-import { ticketTask } from '../../../protocols/market-exchange/tasks.ts';
-import type { Solved } from '../../../protocols/market-exchange/tasks.ts';
+import { ticketTask } from '../../../protocols/market/exchange/tasks.ts';
+import type { Solved } from '../../../protocols/market/exchange/tasks.ts';
 import { ticketChallenge, ticketTarget } from '../../../protocols/market/admission.ts';
 import type { CallOf } from '../../../protocols/market/calls.ts';
 import { slotsOf } from '../../../protocols/market/strategies.ts';
-import { meetsTarget, ticketGas, workOfTarget } from '../../../protocols/work-proof/difficulty.ts';
+import { meetsTarget, ticketGas, workOfTarget } from '../../../protocols/market/work-proof/difficulty.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { compute } from '../../define.ts';

@@ -1,13 +1,13 @@
 /** A provider's lease: it trains, commits, reveals, and opens the sampled segments. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { decayed } from '../../../protocols/ledger/reputation.ts';
-import { openTask, trainTask } from '../../../protocols/market-exchange/tasks.ts';
-import type { Trained } from '../../../protocols/market-exchange/tasks.ts';
+import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
+import { openTask, trainTask } from '../../../protocols/market/exchange/tasks.ts';
+import type { Trained } from '../../../protocols/market/exchange/tasks.ts';
 import { revealOf } from '../../../protocols/market/duties.ts';
 import { dropsLease, exposureOf, reveals, trainedSteps } from '../../../protocols/market/strategies.ts';
-import type { Digest } from '../../../protocols/simplex/votes.ts';
-import { rootOfCheckpoints } from '../../../protocols/work-proof/commitments.ts';
-import { segmentOf } from '../../../protocols/work-proof/terms.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
+import { segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { trainedLabel } from '../party/disputing.ts';

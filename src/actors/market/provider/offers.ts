@@ -1,6 +1,6 @@
 /** A provider's answer to an offer. It risks nothing before it accepts, so it has all that the lease needs on its disk by then. */
-import { bundleBatchesMax } from '../../../protocols/market-exchange/messages.ts';
-import { checkFitTask } from '../../../protocols/market-exchange/tasks.ts';
+import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
+import { checkFitTask } from '../../../protocols/market/exchange/tasks.ts';
 import { consentKey } from '../../../protocols/market/entries.ts';
 import type { ConsentEntry, MarketJob } from '../../../protocols/market/entries.ts';
 import { tokensOf } from '../../../protocols/market/profits.ts';

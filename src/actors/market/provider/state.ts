@@ -1,10 +1,10 @@
 /** The state of a provider. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { ReputationEntry } from '../../../protocols/ledger/entries.ts';
-import type { Parameters } from '../../../protocols/ledger/parameters.ts';
-import type { Solved } from '../../../protocols/market-exchange/tasks.ts';
+import type { ReputationEntry } from '../../../protocols/chain/ledger/entries.ts';
+import type { Parameters } from '../../../protocols/chain/ledger/parameters.ts';
+import type { Solved } from '../../../protocols/market/exchange/tasks.ts';
 import type { Admission } from '../../../protocols/market/entries.ts';
-import type { Digest } from '../../../protocols/simplex/votes.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Membership } from '../party/membership.ts';
 
 /** The search for a ticket under one seed. `tries` are those of the task under way, from the nonce `next` on. */

@@ -1,11 +1,11 @@
 /** How a requester posts a job: it grants a consent, drafts the job, and funds it when the base fee allows. */
-import { isLess } from '../../../protocols/ledger/amounts.ts';
+import { isLess } from '../../../protocols/chain/ledger/amounts.ts';
 import { consentKey, hasEnded, jobIdOf } from '../../../protocols/market/entries.ts';
 import { rewardOf } from '../../../protocols/market/workload.ts';
 import { grantConsent } from '../../../protocols/personal-data/consent.ts';
 import type { Consent } from '../../../protocols/personal-data/consent.ts';
 import { timestampOf } from '../../../protocols/personal-data/documents.ts';
-import type { Digest } from '../../../protocols/simplex/votes.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';

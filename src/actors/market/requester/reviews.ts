@@ -1,11 +1,11 @@
 /** What a requester does with a revealed result, and with a job that has ended. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { uniform } from '../../../kernel/draws.ts';
-import { accuracyTask, appendTask } from '../../../protocols/market-exchange/tasks.ts';
+import { accuracyTask, appendTask } from '../../../protocols/market/exchange/tasks.ts';
 import { witnessKey } from '../../../protocols/market/entries.ts';
 import type { MarketJob } from '../../../protocols/market/entries.ts';
 import { reviewResponseOf } from '../../../protocols/market/strategies.ts';
-import type { Digest } from '../../../protocols/simplex/votes.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';

@@ -1,9 +1,9 @@
 /** The state of a requester. Its job of a number follows from the scenario, so it can make the same bytes again. */
-import type { RequesterOptions } from '../../../protocols/market-exchange/options.ts';
-import { makeJobTask } from '../../../protocols/market-exchange/tasks.ts';
-import type { MadeJob } from '../../../protocols/market-exchange/tasks.ts';
+import type { RequesterOptions } from '../../../protocols/market/exchange/options.ts';
+import { makeJobTask } from '../../../protocols/market/exchange/tasks.ts';
+import type { MadeJob } from '../../../protocols/market/exchange/tasks.ts';
 import type { Prices, Sponsor } from '../../../protocols/market/entries.ts';
-import type { Digest } from '../../../protocols/simplex/votes.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { bundleLabel } from '../party/exchange.ts';

@@ -5,9 +5,9 @@
 import { assert, present } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import type { PeerTask } from '../../../protocols/peer-training/tasks.ts';
-import { requestError } from '../../../protocols/requests/messages.ts';
-import type { ReplyBody, RequestError } from '../../../protocols/requests/messages.ts';
+import type { PeerTask } from '../../../protocols/peers/training/tasks.ts';
+import { requestError } from '../../../protocols/peers/requests/messages.ts';
+import type { ReplyBody, RequestError } from '../../../protocols/peers/requests/messages.ts';
 import { saveRecord } from './records.ts';
 import { entriesOf, newId, put, take } from './state.ts';
 import type { Continuation, WorkNode } from './state.ts';

@@ -2,15 +2,15 @@
 import * as Schema from 'effect/Schema';
 import { encode } from '../../../kernel/codec.ts';
 import type { Value } from '../../../kernel/codec.ts';
-import type { OpenedBundle } from '../../../protocols/bundles/acts.ts';
+import type { OpenedBundle } from '../../../protocols/peers/bundles/acts.ts';
 import { between, CountSchema, DigestSchema } from '../../../protocols/define.ts';
 import {
   BundleName, errorCodes, Line, logLinesMax, MinerConfig, minersField, statisticsFields, WorkState,
-} from '../../../protocols/requests/messages.ts';
-import type { ReplyBody } from '../../../protocols/requests/messages.ts';
-import type { PacketSource } from '../../../protocols/ueps/acts.ts';
-import { intents } from '../../../protocols/ueps/dispatcher.ts';
-import type { Intent } from '../../../protocols/ueps/dispatcher.ts';
+} from '../../../protocols/peers/requests/messages.ts';
+import type { ReplyBody } from '../../../protocols/peers/requests/messages.ts';
+import type { PacketSource } from '../../../protocols/peers/ueps/acts.ts';
+import { intents } from '../../../protocols/peers/ueps/dispatcher.ts';
+import type { Intent } from '../../../protocols/peers/ueps/dispatcher.ts';
 import type { PeerName } from '../part.ts';
 import { answered, continuation, isError, save } from './continuations.ts';
 import { candidateKeys, field, FileContent, keyOf, keysOf, Name, operation, optional, Peer, Peers, surveyedMax } from './operation.ts';

@@ -1,9 +1,9 @@
 /** Distributes a data set: asks which peers will work, chooses the nearest, and sends each its shard. The coordinator keeps one too. */
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { pieceNames } from '../../../protocols/peer-training/rules.ts';
-import { splitTask, tableOptions } from '../../../protocols/peer-training/tasks.ts';
-import type { DataSource, Notes, Shard, SplitData } from '../../../protocols/peer-training/tasks.ts';
-import type { ReplyBody } from '../../../protocols/requests/messages.ts';
+import { pieceNames } from '../../../protocols/peers/training/rules.ts';
+import { splitTask, tableOptions } from '../../../protocols/peers/training/tasks.ts';
+import type { DataSource, Notes, Shard, SplitData } from '../../../protocols/peers/training/tasks.ts';
+import type { ReplyBody } from '../../../protocols/peers/requests/messages.ts';
 import { compute, continuation, gather, isError, resume, save } from './continuations.ts';
 import type { Fallible } from './continuations.ts';
 import { saveRecord } from './records.ts';

@@ -1,13 +1,13 @@
 /** The part `work` of a peer: requests, scores, bundles and training. Every peer can be both a coordinator and a worker. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
-import { openBundle, sealBundle } from '../../../protocols/bundles/acts.ts';
-import { refusalWords } from '../../../protocols/bundles/limits.ts';
-import { peerWorkProtocol } from '../../../protocols/peer-training/protocol.ts';
-import { pieceName } from '../../../protocols/peer-training/rules.ts';
-import { peerTasks } from '../../../protocols/peer-training/tasks.ts';
-import { replyMessages, requestError, requestMessages } from '../../../protocols/requests/messages.ts';
-import { signPacket, verifyPacket } from '../../../protocols/ueps/acts.ts';
+import { openBundle, sealBundle } from '../../../protocols/peers/bundles/acts.ts';
+import { refusalWords } from '../../../protocols/peers/bundles/limits.ts';
+import { peerWorkProtocol } from '../../../protocols/peers/training/protocol.ts';
+import { pieceName } from '../../../protocols/peers/training/rules.ts';
+import { peerTasks } from '../../../protocols/peers/training/tasks.ts';
+import { replyMessages, requestError, requestMessages } from '../../../protocols/peers/requests/messages.ts';
+import { signPacket, verifyPacket } from '../../../protocols/peers/ueps/acts.ts';
 import { definePart } from '../part.ts';
 import type { Part } from '../part.ts';
 import { complete, fireTimers, resume } from './continuations.ts';

@@ -1,10 +1,10 @@
 /** Requests to peers. Each connects if necessary, and ends exactly once: with its reply, an error or a time-out. */
 import { microsPerMs, microsPerSecond } from '../../../kernel/time.ts';
-import { sealBundle } from '../../../protocols/bundles/acts.ts';
-import { errorCodes, requestError } from '../../../protocols/requests/messages.ts';
-import type { ReplyBody, RequestBody, RequestError } from '../../../protocols/requests/messages.ts';
-import { signPacket } from '../../../protocols/ueps/acts.ts';
-import { intents } from '../../../protocols/ueps/dispatcher.ts';
+import { sealBundle } from '../../../protocols/peers/bundles/acts.ts';
+import { errorCodes, requestError } from '../../../protocols/peers/requests/messages.ts';
+import type { ReplyBody, RequestBody, RequestError } from '../../../protocols/peers/requests/messages.ts';
+import { signPacket } from '../../../protocols/peers/ueps/acts.ts';
+import { intents } from '../../../protocols/peers/ueps/dispatcher.ts';
 import type { PeerName } from '../part.ts';
 import { continuation, gather, isError, resume } from './continuations.ts';
 import type { Fallible } from './continuations.ts';

@@ -1,8 +1,8 @@
 /** The ratings of peers. A peer's changes are saved together, five seconds after the first. */
 import { microsPerSecond } from '../../../kernel/time.ts';
-import type { Neighbour } from '../../../protocols/requests/kd-tree.ts';
-import { nearestPeers, scored, unrated } from '../../../protocols/requests/rules.ts';
-import type { Rating, RequestOutcome } from '../../../protocols/requests/rules.ts';
+import type { Neighbour } from '../../../protocols/peers/requests/kd-tree.ts';
+import { nearestPeers, scored, unrated } from '../../../protocols/peers/requests/rules.ts';
+import type { Rating, RequestOutcome } from '../../../protocols/peers/requests/rules.ts';
 import { after, continuation } from './continuations.ts';
 import { saveRecord } from './records.ts';
 import { nameOf, put } from './state.ts';

@@ -1,9 +1,9 @@
 /** Gradients that owners submit. A worker forwards its owner's to the coordinator, where all wait for the next round. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { parametersOf, trainingLimits } from '../../../protocols/peer-training/rules.ts';
-import { inspectTask } from '../../../protocols/peer-training/tasks.ts';
-import { errorCodes, requestError } from '../../../protocols/requests/messages.ts';
-import type { RequestBody } from '../../../protocols/requests/messages.ts';
+import { parametersOf, trainingLimits } from '../../../protocols/peers/training/rules.ts';
+import { inspectTask } from '../../../protocols/peers/training/tasks.ts';
+import { errorCodes, requestError } from '../../../protocols/peers/requests/messages.ts';
+import type { RequestBody } from '../../../protocols/peers/requests/messages.ts';
 import type { PeerName } from '../part.ts';
 import { compute, continuation, isBusy, isError } from './continuations.ts';
 import type { Fallible } from './continuations.ts';

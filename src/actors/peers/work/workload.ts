@@ -2,7 +2,7 @@
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { choose } from '../../../kernel/draws.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
-import type { Workload } from '../../../protocols/peer-training/options.ts';
+import type { Workload } from '../../../protocols/peers/training/options.ts';
 import { after, continuation } from './continuations.ts';
 import { remoteShards } from './distribution.ts';
 import { nameOf } from './state.ts';

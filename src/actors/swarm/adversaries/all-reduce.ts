@@ -1,8 +1,8 @@
 /** Peers that train honestly, and withhold or alter what they send in an all-reduce. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { AllReduceMessage, PartOffered, PartPassed, PartReduced } from '../../../protocols/all-reduce/messages.ts';
-import type { CutInput, ScaleInput } from '../../../protocols/all-reduce/tasks.ts';
+import type { AllReduceMessage, PartOffered, PartPassed, PartReduced } from '../../../protocols/swarm/all-reduce/messages.ts';
+import type { CutInput, ScaleInput } from '../../../protocols/swarm/all-reduce/tasks.ts';
 import { changedResult, defineAdversary, ownPrefix } from '../../adversaries/define.ts';
 import type { AdversaryDefinition, Turn } from '../../adversaries/define.ts';
 import { compute, send } from '../../define.ts';

@@ -1,7 +1,7 @@
 /** Evaluations run beside the rounds. */
 import type { Value } from '../../../kernel/codec.ts';
-import { evaluateCommand } from '../../../protocols/learner/commands.ts';
-import { roundEvaluated, taskFailed } from '../../../protocols/learner/observations.ts';
+import { evaluateCommand } from '../../../protocols/learning/learner/commands.ts';
+import { roundEvaluated, taskFailed } from '../../../protocols/learning/learner/observations.ts';
 import { reject } from '../../define.ts';
 import { nextKey } from './turn.ts';
 import type { Turn } from './turn.ts';

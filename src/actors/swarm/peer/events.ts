@@ -1,15 +1,15 @@
 /** Gives each event of a peer to the part that it concerns. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
-import { allReduceWakeUs, isAllReduceKey } from '../../../protocols/all-reduce/all-reduce.ts';
-import { allReduceMessages } from '../../../protocols/all-reduce/messages.ts';
-import type { AllReduceMessage } from '../../../protocols/all-reduce/messages.ts';
+import { allReduceWakeUs, isAllReduceKey } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
+import { allReduceMessages } from '../../../protocols/swarm/all-reduce/messages.ts';
+import type { AllReduceMessage } from '../../../protocols/swarm/all-reduce/messages.ts';
 import type { MessageDefinition } from '../../../protocols/define.ts';
-import { taskFailed } from '../../../protocols/learner/observations.ts';
-import { wakeAt } from '../../../protocols/matchmaking/matchmaking.ts';
-import { matchmakingMessages } from '../../../protocols/matchmaking/messages.ts';
-import type { MatchmakingMessage } from '../../../protocols/matchmaking/messages.ts';
-import type { CheckpointMessage } from '../../../protocols/shared-checkpoints/messages.ts';
+import { taskFailed } from '../../../protocols/learning/learner/observations.ts';
+import { wakeAt } from '../../../protocols/swarm/matchmaking/matchmaking.ts';
+import { matchmakingMessages } from '../../../protocols/swarm/matchmaking/messages.ts';
+import type { MatchmakingMessage } from '../../../protocols/swarm/matchmaking/messages.ts';
+import type { CheckpointMessage } from '../../../protocols/swarm/shared-checkpoints/messages.ts';
 import { swarmMessages } from '../../../protocols/swarm/messages.ts';
 import type { SwarmMessage } from '../../../protocols/swarm/messages.ts';
 import { observe, reject } from '../../define.ts';

@@ -2,7 +2,7 @@
  * Under `byzantine`, a crash or an equivocation can leave each peer with a state that too few hold for any other to take it. The peers
  * then go back to a state that they had in common, and repeat the round.
  */
-import { leastMembers } from '../../../protocols/matchmaking/options.ts';
+import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import { compareRanks, doubled } from '../../../protocols/swarm/rules.ts';
 import { observe } from '../../define.ts';
 import { candidatesOf, isCredible } from './presence.ts';

@@ -8,7 +8,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { factOf, irrelevant, satisfied, violated } from '../../../kernel/properties.ts';
 import type { Observation, Outcome, Property } from '../../../kernel/properties.ts';
-import type { Events } from '../../ledger/events.ts';
+import type { Events } from '../../chain/ledger/events.ts';
 import type { MarketParameters } from '../parameters.ts';
 
 export type Observed<Kind extends keyof Events> = Events[Kind] & { height: number; index: number };

@@ -1,6 +1,6 @@
 /** Starts and ends live nodes: in this process, or as processes of their own. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { NodeOrder, NodeReport, Standing } from '../../../node/host/orders.ts';
+import type { NodeOrder, NodeReport, Standing } from '../../../live/node/host/orders.ts';
 
 export interface Launcher {
   /** Starts an incarnation. Resolves when the node is listening; rejects with a readable message if it cannot start. */

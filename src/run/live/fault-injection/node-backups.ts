@@ -5,8 +5,8 @@ import type { FromBackup } from '../../../faults/backups.ts';
 import type { RestoreFault } from '../../../faults/faults.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { RecoveryRule } from '../../../kernel/recovery.ts';
-import { copyStorage, replaceStorage } from '../../../node/storage/node-copy.ts';
-import type { StorageCopy } from '../../../node/storage/node-copy.ts';
+import { copyStorage, replaceStorage } from '../../../live/node/storage/node-copy.ts';
+import type { StorageCopy } from '../../../live/node/storage/node-copy.ts';
 
 export class NodeBackups {
   readonly #folder: string;

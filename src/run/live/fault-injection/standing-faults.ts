@@ -5,8 +5,8 @@ import { selectionsOf } from '../../../faults/effects.ts';
 import type { Fault } from '../../../faults/faults.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { FaultEngine } from '../../../faults/fault-engine.ts';
-import { noFrameFaults } from '../../../node/host/orders.ts';
-import type { FrameFaults, NodeOrder, Standing } from '../../../node/host/orders.ts';
+import { noFrameFaults } from '../../../live/node/host/orders.ts';
+import type { FrameFaults, NodeOrder, Standing } from '../../../live/node/host/orders.ts';
 
 /** An order that stays in force; a node that starts later gets it too. */
 type Lasting = Extract<NodeOrder, { kind: 'compute' | 'disk' | 'clock' }>;

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { encode } from '../../../../src/kernel/codec.ts';
 import type { Message } from '../../../../src/kernel/contract.ts';
 import type { HeadGiven, ProofGiven } from '../../../../src/protocols/chain/messages.ts';
-import { setDigest } from '../../../../src/protocols/ledger/blocks.ts';
-import { accountKey } from '../../../../src/protocols/ledger/entries.ts';
+import { setDigest } from '../../../../src/protocols/chain/ledger/blocks.ts';
+import { accountKey } from '../../../../src/protocols/chain/ledger/entries.ts';
 import { keyOf, Stage, validators } from './stage.ts';
 import type { Lie } from './stage.ts';
 

@@ -5,8 +5,8 @@ import { sponsor } from '../../../../src/actors/chain/sponsor.ts';
 import type { BlobRef } from '../../../../src/kernel/blobs.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { quadraticSamplesPerWorker as samples } from '../../../../src/ml/models/quadratic.ts';
-import { entryAt, roundKey } from '../../../../src/protocols/ledger/entries.ts';
-import { transactionId } from '../../../../src/protocols/ledger/transactions.ts';
+import { entryAt, roundKey } from '../../../../src/protocols/chain/ledger/entries.ts';
+import { transactionId } from '../../../../src/protocols/chain/ledger/transactions.ts';
 import { keyOf, Stage } from './stage.ts';
 
 const sections = { chainTraining: { model: 'quadratic', dimensions: 4, rounds: 2, roundTimeout: '2s' } };

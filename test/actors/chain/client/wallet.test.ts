@@ -1,7 +1,7 @@
 /** A wallet against restarts, censors and false refusals. */
 import { expect, test } from 'vitest';
-import { transactionId } from '../../../../src/protocols/ledger/transactions.ts';
-import type { Transaction } from '../../../../src/protocols/ledger/transactions.ts';
+import { transactionId } from '../../../../src/protocols/chain/ledger/transactions.ts';
+import type { Transaction } from '../../../../src/protocols/chain/ledger/transactions.ts';
 import { keyOf, Stage, validators } from './stage.ts';
 import type { Lie } from './stage.ts';
 

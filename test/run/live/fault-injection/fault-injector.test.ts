@@ -5,7 +5,7 @@ import { seedKey } from '../../../../src/kernel/draws.ts';
 import type { NodeId } from '../../../../src/kernel/ids.ts';
 import { FaultInjector } from '../../../../src/run/live/fault-injection/fault-injector.ts';
 import type { Launcher } from '../../../../src/run/live/fault-injection/launcher.ts';
-import type { Standing } from '../../../../src/node/host/orders.ts';
+import type { Standing } from '../../../../src/live/node/host/orders.ts';
 
 const node = 'worker-00';
 const who = { kind: 'nodes', nodes: [node] } as const;

@@ -1,0 +1,535 @@
+# yaml-language-server: $schema=threats.schema.json
+# Threat, control and tests: by STRIDE for each trust boundary, and by LINDDUN for personal data. docs/reference/threats.md is generated from it.
+format: 1
+methods:
+  STRIDE: [spoofing, tampering, repudiation, information disclosure, denial of service, elevation of privilege]
+  LINDDUN: [linking, identifying, non-repudiation, detecting, data disclosure, unawareness, non-compliance]
+boundaries:
+  - name: Peer link
+    about: Connections between nodes. The network and any peer may be hostile.
+    method: STRIDE
+    threats:
+      - id: link-stranger
+        category: spoofing
+        threat: A stranger poses as a node, or a peer gives a false address for another.
+        control: Noise authenticates both ends, and only keys of the roster are admitted. An address counts only if its node signed it.
+        remaining: A stolen key is accepted until every node has a new roster.
+        tests:
+          test/live/node/transport/connection-gater.test.ts: [is shut for keys that are not in the roster]
+          test/live/node/transport/liars.test.ts: [believes nobody about where others are]
+      - id: link-changed-bytes
+        category: tampering
+        threat: The network changes a frame, or a peer serves other bytes for a blob.
+        control: Noise authenticates every byte, and a blob must have the SHA-256 that names it.
+        tests:
+          test/assets/operator/controls.long.test.ts: [a frame that is changed on the wire ends its connection and never arrives]
+          test/live/node/transport/liars.test.ts: ['takes no bytes under the name of others, and asks the next peer']
+      - id: link-equivocation
+        category: repudiation
+        threat: A worker or a validator tells two stories, and denies it.
+        control: Claims and votes are signed. Two that conflict are a proof, which removes the worker or slashes the validator.
+        remaining: Aggregators are trusted. Raft tolerates no Byzantine member.
+        tests:
+          test/actors/learning/committee-equivocation.test.ts:
+            - a worker that claims another digest than it sent is proved and removed, seed %d
+          test/actors/chain/adversaries.test.ts: ['the %s is convicted by two of its votes, and slashed']
+      - id: link-eavesdropping
+        category: information disclosure
+        threat: An observer reads frames, or a peer fetches a blob that was not sent to it.
+        control: Noise encrypts every connection. A node that keeps its blobs private serves only those that it has sent.
+        remaining: An observer sees addresses, sizes and times.
+        tests:
+          test/assets/operator/controls.long.test.ts: ['an observer of the wire sees the size of a frame, and not its text']
+          test/live/node/transport/liars.test.ts: ['lets no peer test a guess at a private blob, by asking for it or by naming it']
+      - id: link-flood
+        category: denial of service
+        threat: A flood of connections, streams or large messages exhausts a node.
+        control: Rates for each address and peer, and limits on sizes. Refusals are counted, and only a few are journalled.
+        remaining: A flood that fills the link itself must be stopped before the machine.
+        tests:
+          test/live/node/transport/connection-gater.test.ts:
+            - lets only so many connections in from one address, and from one peer
+            - cuts off a peer that opens streams without end
+          test/live/node/host/hostile-input.test.ts: ['strangers who knock without end do not fill the disk, and are all counted']
+          test/live/node/transport/hostile.long.test.ts: ['serves honest peers, old and new, and keeps its memory']
+          test/simulator/floods.test.ts: ['leave honest peers 95 % of their service, and less than half without the guard']
+          test/live/node/flooded-listeners.long.test.ts:
+            - '%s under %s answers 19 in 20 questions of connected and of dialling clients'
+      - id: link-beyond-role
+        category: elevation of privilege
+        threat: An admitted peer commands another, or claims more weight than it has.
+        control: A peer works only for contacts that its owner authorised. An update counts with the weight that was assigned.
+        tests:
+          test/protocols/peers/requests/requests.test.ts:
+            - a contact can do nothing before it is authorised, after that is withdrawn, or after it was removed
+          test/actors/learning/committee-refusals.test.ts: [updates that claim too much weight count with what was assigned]
+
+  - name: Job payload and trainers
+    about: Programs, data and results that pass between a job's owner and the node that computes it.
+    method: STRIDE
+    threats:
+      - id: job-forged
+        category: spoofing
+        threat: A third party sends a bundle or a job's transaction in the name of another.
+        control: A bundle opens only with its session's key. A transaction's signature covers all its fields and its chain.
+        tests:
+          test/protocols/peers/bundles/bundles.test.ts: ['opens only with its key, whole and unchanged']
+          test/protocols/chain/ledger/transactions.test.ts: ['the signature and the id cover every field, and the signature covers the chain']
+      - id: job-false-result
+        category: tampering
+        threat: A provider returns a result that it did not compute, or a trainer returns nonsense.
+        control: A dispute finds the first wrong step, and the ledger slashes the provider. A trainer's malformed answer costs it one round.
+        remaining: Audits are samples. A plausible poisoned update passes unless the scenario has a robust rule.
+        tests:
+          test/protocols/market/disputes.test.ts: ['the referee runs the first wrong step, after a logarithmic number of rounds']
+          test/compute/trainers.long.test.ts: ['death and nonsense are faults of one worker in one round, and are replayed']
+      - id: job-denied-result
+        category: repudiation
+        threat: A provider replaces its result when it learns what is audited.
+        control: It commits on the ledger first, and can reveal only what it committed to.
+        tests:
+          test/protocols/market/audits.test.ts: ["a reveal must open the commitment, which must begin with the job's model"]
+      - id: job-trainer-reads
+        category: information disclosure
+        threat: A trainer reads the keys and the environment of its node.
+        control: null
+        remaining: A trainer has no sandbox, and runs with all the rights of the node's user. Deploy only trainers that you trust.
+        tests:
+          test/assets/operator/controls.long.test.ts: [a trainer reads the files and the environment of the user who runs it]
+      - id: job-endless
+        category: denial of service
+        threat: A program never ends, or a peer fills the disk with bundles.
+        control: The VM charges gas before each effect. A trainer has a time limit. A peer stores 32 bundles of a limited size.
+        remaining: Only the operating system limits a trainer's memory.
+        tests:
+          test/protocols/market/vm/machine.test.ts: [gas is charged before the effect]
+          test/compute/trainers.long.test.ts: ['a trainer that hangs is ended, and --twice repeats its time-out without it']
+          test/protocols/peers/bundles/bundles.test.ts: [a peer can store 32 bundles]
+      - id: job-runs-code
+        category: elevation of privilege
+        threat: An archive writes outside its folder, or a run folder from elsewhere starts a command.
+        control: Archives with climbing paths, links or setuid bits are refused. The command of a stored run starts only with permission.
+        remaining: A scenario that you run yourself may name any code.
+        tests:
+          test/protocols/peers/bundles/bundles.test.ts: ['refuses with %s (%#)']
+          test/compute/trainers.long.test.ts: ['a run folder with missing or damaged answers says so, and does not start its command']
+
+  - name: Package registry and release
+    about: The way from the source to an installation, and the downloads of data sets and models.
+    method: STRIDE
+    threats:
+      - id: release-false-publisher
+        category: spoofing
+        threat: Another party publishes a package as Orrery.
+        control: '`orrery verify` accepts only a manifest that the key which you name has signed for this purpose.'
+        remaining: You must get the publisher's key over a channel that you trust, and verify with an Orrery that you trust.
+        tests:
+          test/tools/release/verify.test.ts: ['a manifest is refused if it was edited, signed by another key or signed for another purpose']
+      - id: release-planted-cache
+        category: tampering
+        threat: Another user of the machine plants code in Orrery's code cache, which lies in the temporary folder.
+        control: An entry is used only if it belongs to this user, and no other user can write it.
+        remaining: >-
+          `orrery verify` does not read the cache, and Node's own compile cache lacks this check. On a shared machine, name a
+          private folder in `NODE_COMPILE_CACHE`, or set `NODE_DISABLE_COMPILE_CACHE=1`.
+        tests:
+          test/platform/code-cache/loader.test.ts:
+            - entries that are damaged, or that others could write, are made again
+            - runs without a store where its folder cannot be made, or is open to others
+      - id: release-changed-files
+        category: tampering
+        threat: Files of a release or of an installation are changed.
+        control: The signed manifest has the SHA-256 of every file.
+        remaining: Of installed dependencies it checks the versions, and not the files.
+        tests:
+          test/tools/release/verify.test.ts:
+            - each changed, missing or added file of an installed package is named
+            - a replaced tarball, a link in place of a file and a planted .npmrc are named
+      - id: release-changed-download
+        category: tampering
+        threat: A registry or a mirror serves other bytes for a dependency, a data set or a model.
+        control: The lock has the digest of every package. A download with another SHA-256 is deleted.
+        remaining: A model's digest comes from the hub that serves it.
+        tests:
+          test/assets/operator/controls.test.ts: [the lock has a SHA-512 for every package of a registry]
+          test/scenario/data/fetch/fetch-data.test.ts: [deletes wrong bytes and says so]
+          test/scenario/language-models/hub.test.ts: [deletes a file whose digest is not the one that the hub names]
+      - id: release-denied
+        category: repudiation
+        threat: A publisher denies a release, or the source that it was built from.
+        control: The signature covers the commit, and a checkout with uncommitted changes makes no release.
+        remaining: No public log records releases.
+        tests:
+          test/tools/release/verify.test.ts:
+            - an untouched release and its installation are intact, under the fingerprint that OpenSSH prints
+          test/tools/release/make.test.ts: ['a key in the checkout or open to others, and uncommitted changes are refused (needs ssh-keygen)']
+      - id: release-leak
+        category: information disclosure
+        threat: The package ships keys, or a download passes the hub's token to another host.
+        control: The package holds listed folders, and none of them has a key. The token goes only to the hub.
+        tests:
+          test/assets/operator/controls.test.ts: [no file that ships is a secret]
+          test/scenario/language-models/hub.test.ts:
+            - fetches all files from one commit, the weights only when they are wanted, and gives the token to the hub alone
+      - id: release-source-down
+        category: denial of service
+        threat: A source is down, or sends without end.
+        control: A download has a size and a time limit, and a model that was fetched once is used from the cache.
+        remaining: An installation needs a registry, or a mirror of it.
+        tests:
+          test/scenario/data/fetch/download.test.ts:
+            - takes no more than was expected, whatever the server says
+            - gives up on a server that says nothing, and on one that is not there
+          test/scenario/language-models/hub.test.ts: ['uses its cache: with the hub, offline, and when the hub fails']
+      - id: release-install-script
+        category: elevation of privilege
+        threat: A dependency runs code when it is installed.
+        control: Versions are pinned, and package.json decides on each package that has an install script.
+        remaining: An npm that does not enforce `allowScripts` runs them all. At run time a dependency has the rights of the node.
+        tests:
+          test/assets/operator/controls.test.ts: ['package.json decides on every install script, and allows only that of Node']
+          test/tidy.test.ts: ['dependencies are pinned, explained and locked without a registry']
+
+  - name: Operator API
+    about: The control server of a node, the API of a peer, and the explorer.
+    method: STRIDE
+    threats:
+      - id: api-no-token
+        category: spoofing
+        threat: Another user, or a web page in the operator's browser, acts as the operator.
+        control: A change needs the token, which has 16 characters or more. A request under a foreign host name is refused.
+        tests:
+          test/live/node/control/control-server.test.ts:
+            - whoever is on the machine may read, and only the token starts and stops
+            - a page that the name %s brought here is turned away
+          test/live/service/secret-file.test.ts: ['a token has enough characters, and a file that strangers may not read']
+      - id: api-on-the-way
+        category: tampering
+        threat: The network changes a request, or takes its token.
+        control: The server listens on loopback by default, and `orrery ready` refuses any other address.
+        remaining: The server speaks plain HTTP. Reach it through SSH or a proxy with TLS.
+        tests:
+          test/apps/launch/ready.long.test.ts: ['%s fails for %s']
+      - id: api-denied-change
+        category: repudiation
+        threat: An operator denies a change.
+        control: The journal has the input of each operation, apart from its private fields.
+        remaining: All operators share one token, so the journal does not say who asked.
+        tests:
+          test/live/node/host/operations.test.ts: ['a private field comes back to the owner, and is in no file']
+      - id: api-reads
+        category: information disclosure
+        threat: A caller reads the status, the peers or the metrics of a node.
+        control: At an address that other machines reach, all but the two probes needs the token.
+        remaining: On loopback, every user of the machine may read.
+        tests:
+          test/live/node/control/control-server.test.ts:
+            - open to other machines, only probes are answered without the token
+            - whoever is on the machine may read, and only the token starts and stops
+      - id: api-flood
+        category: denial of service
+        threat: Callers without the token crowd out the operator.
+        control: Rates, a greylist and limits on slow connections apply to them, and do not use up what the token may do.
+        remaining: '`httpLimits: off` removes these limits. `orrery ready` refuses it.'
+        tests:
+          test/platform/http/every-server.long.test.ts:
+            - greylists and bans a storm of wrong tokens, and still serves all others at that address
+          test/platform/http/loaded-node.long.test.ts:
+            - serves at least 95 % of honest requests under every kind of load, and counts its refusals
+      - id: api-read-to-change
+        category: elevation of privilege
+        threat: A caller that may only read changes something, or sends input that the actor does not expect.
+        control: Each operation declares whether it changes anything. Its input is checked against a schema before the actor sees it.
+        remaining: The token allows every operation.
+        tests:
+          test/live/node/control/operation-requests.test.ts:
+            - on loopback a read needs no token, a change does, and bytes arrive as bytes
+            - no bad request reaches the actor
+
+  - name: Public endpoint
+    about: The endpoint of `orrery serve`, and the layer servers behind it.
+    method: STRIDE
+    threats:
+      - id: endpoint-no-key
+        category: spoofing
+        threat: A stranger or a foreign web page uses the endpoint.
+        control: The endpoint asks for its key, and refuses foreign hosts and origins.
+        remaining: All callers share one key. The endpoint speaks plain HTTP, so put a proxy with TLS before it.
+        tests:
+          test/apps/inference/endpoint.test.ts:
+            - asks for its key, except for the page
+            - refuses foreign hosts, foreign pages and bad bodies, counts them, and goes on
+      - id: endpoint-false-text
+        category: tampering
+        threat: A layer server changes the reply.
+        control: A second server computes the tokens again, and a third decides.
+        remaining: 'Two colluding servers outvote an honest one. With `verifyEvery: off`, one suffices.'
+        tests:
+          test/protocols/inference/stories.test.ts:
+            - replaces a dead server by two with other boundaries, and convicts a Byzantine one, without changing the text
+            - releases a forged token when verification is off
+      - id: endpoint-denied-work
+        category: repudiation
+        threat: A client denies the work that it received.
+        control: Both sides sign receipts. A client that does not sign gets a limited credit.
+        remaining: Callers of the HTTP endpoint sign nothing.
+        tests:
+          test/protocols/inference/receipts/receipts.test.ts:
+            - a server refuses countersignatures that are forged, foreign or replayed
+            - a client that does not countersign gets its credit and no more, until it is forgiven
+      - id: endpoint-prompts
+        category: information disclosure
+        threat: Prompts and replies reach logs or journals.
+        control: The client observes no token of a request, and confidential roles keep no journal.
+        remaining: The layer servers can read a prompt and its reply.
+        tests:
+          test/actors/inference/roles.test.ts: ['streams tokens to its owner, and observes none of them']
+          test/cli/node.test.ts: ['a node logs and journals what its role observes, unless the role is confidential (%s)']
+      - id: endpoint-flood
+        category: denial of service
+        threat: Callers start too many completions, or flood the endpoint.
+        control: Completions at once and the rate of each address are limited. A slow connection makes way for a new one.
+        remaining: Callers with the key share the places for completions.
+        tests:
+          test/apps/inference/endpoint.test.ts: ['answers 429 past its limit, and has room again when a caller leaves']
+          test/platform/http/every-server.long.test.ts:
+            - answers past the published burst with RATE_LIMITED, and serves again after Retry-After
+            - serves an honest caller while slow ones hold every connection, and does not with the controls off
+      - id: endpoint-to-node
+        category: elevation of privilege
+        threat: A caller with the endpoint's key reaches the operations of the node behind it.
+        control: The endpoint has only its own routes, and forwards no path.
+        tests:
+          test/assets/operator/controls.long.test.ts: ['the key of the endpoint opens no route of a node, and no file']
+
+  - name: Disk and backups
+    about: A node's folder, a deployment's keys, and copies of both.
+    method: STRIDE
+    threats:
+      - id: disk-other-identity
+        category: spoofing
+        threat: A node starts with a key that is not its own, or with one that anyone can compute.
+        control: The key must be that of the roster. Keys that follow from names or seeds are refused.
+        tests:
+          test/live/node/storage/identity.test.ts: [is not made anew where the node is known already]
+          test/live/service/derived-keys.long.test.ts: ['`node` and `deploy` refuse the peers of a scenario']
+          test/apps/launch/ready.long.test.ts: ['%s fails for %s']
+      - id: disk-damage
+        category: tampering
+        threat: Records, the vault or a backup are damaged or changed.
+        control: Each has checksums, and a damaged one is refused or reported.
+        remaining: Checksums find accidents. A person who can write the files can also write new checksums.
+        tests:
+          test/live/node/storage/records.test.ts: ['come back as damaged keys where their bytes, their checksum or their blobs were changed']
+          test/live/node/storage/vault-file.test.ts: [a file that is cut or changed anywhere is refused]
+          test/cli/recovery/backup.test.ts: ['a backup in which any file is changed, cut short or missing, and one of a later format']
+      - id: disk-rewritten-history
+        category: repudiation
+        threat: A node's owner rewrites its journal, or the privacy budgets that it has spent.
+        control: null
+        remaining: Neither is signed, so neither is evidence against its owner. Copy logs to another machine if you need that.
+        tests:
+          test/assets/operator/controls.test.ts: [the owner of a folder can rewrite a journal and a budget unnoticed]
+      - id: disk-theft
+        category: information disclosure
+        threat: Another user, or the thief of a disk, reads keys and rows.
+        control: Secrets have mode 0600, and a node refuses those that others can read. `deploy` keeps keys out of git and of images.
+        remaining: Vaults and backups are encrypted only with a passphrase; node keys, records and journals never. Encrypt the disk.
+        tests:
+          test/live/node/storage/identity.test.ts: ['is refused where others can read it, with the command that mends it']
+          test/live/node/storage/vault-file.test.ts: ['only its owner can read it, and a forgotten entry is in no file']
+          test/cli/deploy-network.test.ts: ['makes the keys for their owner alone, and writes no secret beside them']
+          test/cli/recovery/backup.test.ts:
+            - a backup is private and holds no person, and a restored member has its key and records and knows that it was restored
+      - id: disk-full-or-lost
+        category: denial of service
+        threat: The disk fills up or is lost, or the process dies while it writes.
+        control: Records and journals have limits. What a node acknowledged survives a kill, and a backup restores a lost folder.
+        tests:
+          test/live/node/storage/records.test.ts: ['that do not fit fail alone, and later ones are saved again']
+          test/live/node/storage/crash.long.test.ts: [nothing that a killed node had acknowledged is lost]
+          test/end-to-end/live-node.long.test.ts:
+            - begins another life when its journal has grown long, and its journals stay within their bound
+          test/end-to-end/recovery.long.test.ts:
+            - a worker and a member are restored while the committee runs, and the whole network after a total loss
+      - id: disk-second-vote
+        category: elevation of privilege
+        threat: A restart or a restored backup lets a member vote twice, or a worker spend a budget again.
+        control: A validator's vault signs nothing that contradicts its log of votes. A restored one signs only in later views.
+        remaining: Old files that are copied back by hand undo this. `orrery restore --rewind` gives up what was decided after a backup.
+        tests:
+          test/protocols/chain/vote-log.test.ts: ['it signs exactly what contradicts no earlier vote and is not pruned, across restarts']
+          test/protocols/recovery/drills.test.ts:
+            - has a restored validator sign only in views above all that it used
+            - loses an acknowledged entry if a member is restored by a plain copy
+            - a plain copy gives spent budget back, and a restored worker spends none
+
+  - name: Result store and queue
+    about: The database through which machines share a hunt, and the stored results.
+    method: STRIDE
+    threats:
+      - id: queue-false-server
+        category: spoofing
+        threat: Another server poses as the database.
+        control: '`sslmode=verify-full` checks its certificate and name, as psql does.'
+        remaining: Weaker modes do not. The database alone decides who may connect.
+        tests:
+          test/analysis/queue/tls-plan.long.test.ts: [every sslmode means what it means to psql]
+      - id: queue-changed-result
+        category: tampering
+        threat: A worker replaces a result, or a stored trace is changed.
+        control: The first result stands, and a second with another trace is an alarm. A replay names the first changed record.
+        remaining: A false result is noticed only if the run is made again.
+        tests:
+          test/analysis/queue/results.test.ts: ['stands once; the same again changes nothing, another trace is an alarm beside it']
+          test/analysis/results/ledger.test.ts: ['keeps a second trace of one key as an alarm, for good']
+          test/end-to-end/replay.test.ts: [one flipped byte of the trace is named by its sequence number]
+      - id: queue-denied-result
+        category: repudiation
+        threat: A worker denies a result, or writes it under another name.
+        control: null
+        remaining: A worker states its own name, and results are not signed. Use the database's own log of its users.
+        tests:
+          test/assets/operator/controls.long.test.ts: [the queue stores a result under any name that its writer states]
+      - id: queue-password
+        category: information disclosure
+        threat: The database's password appears in messages.
+        control: An address is shown without user and password, and errors have the password taken out.
+        remaining: Every user of the database reads all scenarios and results.
+        tests:
+          test/analysis/queue/address.test.ts:
+            - is shown without user and password
+            - has its password taken out of messages in every spelling
+      - id: queue-poison
+        category: denial of service
+        threat: An unreadable batch or an outage of the database stops the workers.
+        control: Such a batch is discarded, and workers try again until the database is back.
+        tests:
+          test/analysis/queue/batch-queue.test.ts: ['with other code than its queue, or that cannot be read, is told apart and discarded']
+          test/analysis/queue/outage.test.ts: ['repeats what failed by an outage, and tells of its begin and end once']
+      - id: queue-runs-code
+        category: elevation of privilege
+        threat: A user of the database makes workers run code, or injects SQL.
+        control: A worker imports only files of its own folder, and starts only the command of its own scenario file. Texts stay values.
+        tests:
+          test/analysis/queue/served-work.test.ts: ['never imports a file from outside of the working folder, not even through a link']
+          test/compute/trainers.test.ts: [a worker of a queue starts only the command that its own scenario file names]
+          test/analysis/queue/results.test.ts: ['may hold any text, and is cut when it is too long']
+
+  - name: Continuous integration
+    about: The script `.ci/run`, which installs and tests a fresh clone.
+    method: STRIDE
+    threats:
+      - id: ci-other-packages
+        category: spoofing
+        threat: A run tests other packages than the lock names.
+        control: It installs with `npm ci`, which checks the digests of the lock.
+        remaining: What tests take from apt, pip and the model hub is not pinned.
+        tests:
+          test/ci-run.test.ts: ['installs, tests, tests long, and sums both']
+          test/assets/operator/controls.test.ts: [the lock has a SHA-512 for every package of a registry]
+      - id: ci-test-removed
+        category: tampering
+        threat: A change removes or skips the test of a control.
+        control: This table is checked against the source of the tests, and against their results.
+        remaining: A change can weaken a test, or edit this table. Only a review finds that.
+        tests:
+          test/assets/operator/threats.test.ts:
+            - 'a planted omission is found: %s'
+            - 'whether a cited test can run is read from its source: %s'
+          test/run.test.ts: [a test that a threat cites must be known to the runner]
+      - id: ci-silent-skip
+        category: repudiation
+        threat: A run passes, and does not say what it left out.
+        control: Skipped tests are counted by their reason, and the last line counts all others.
+        remaining: The log of a run is not signed.
+        tests:
+          test/run.test.ts:
+            - type errors, failing tests, files that cannot be loaded and pure code that no test runs all count, and skips are named
+      - id: ci-secrets
+        category: information disclosure
+        threat: A test or a dependency takes the credentials of the run.
+        control: The run needs none, and publishes nothing.
+        remaining: Tests inherit the environment, so give the runner no secret.
+        tests:
+          test/assets/operator/controls.test.ts: ['continuous integration reads no credential, and publishes nothing']
+      - id: ci-killed-run
+        category: denial of service
+        threat: A run is killed or cannot install, and passes for a success.
+        control: A run that ends without its count is a failure.
+        tests:
+          test/ci-run.test.ts:
+            - a failure in either run, or a run that ends without its count, is a failure
+            - without an installation nothing is tested, and that is said
+      - id: ci-runs-as-root
+        category: elevation of privilege
+        threat: Code of a change takes over the runner.
+        control: The run does not need root. Without it, it installs no system package, and says which tests it skips.
+        remaining: Tests have no sandbox. Run those of strangers on a machine that is thrown away.
+        tests:
+          test/ci-run.test.ts: ['is gone without, in words, when %s; and the tests run']
+
+  - name: Personal data
+    about: The rows of persons, and the traces of users. `orrery privacy inventory` lists what is stored.
+    method: LINDDUN
+    threats:
+      - id: person-linked
+        category: linking
+        threat: An observer links the messages of a user, or an operator links a person's rows at several workers.
+        control: Packets of the mix network have one size, and are mixed with cover traffic.
+        remaining: Other links are not mixed. A pseudonym links all that is enrolled under it, and an account all its transactions.
+        tests:
+          test/protocols/mixnet/anonymity.test.ts: ['sees ends, times and one size, for messages, replies, loops and drops alike']
+      - id: person-identified
+        category: identifying
+        threat: Stored rows or a node's address identify a person.
+        control: Columns that the model does not use are not stored. A node with a proxy never dials around it.
+        remaining: Orrery cannot tell a name from a pseudonym, and the values of a row may identify its person.
+        tests:
+          test/apps/learning/cli/privacy/access.test.ts: ['a person gets their rows as they were enrolled, without unused columns or rows of others']
+          test/live/node/proxy/proxy.test.ts: [does not go around a proxy that %s]
+      - id: person-held-to-it
+        category: non-repudiation
+        threat: A person cannot deny having taken part.
+        control: null
+        remaining: A pseudonym and its consent outlast a deletion, so that no budget is refunded. Anyone can prove an entry of the ledger.
+        tests:
+          test/apps/learning/cli/privacy/access.test.ts: ['rows are handed out after a revocation; after a deletion only consent and budget remain']
+          test/apps/chain/cli/verifying.test.ts: ['a proof verifies without a node, and a changed one does not']
+      - id: person-detected
+        category: detecting
+        threat: An aggregator infers from updates whether a person's rows were trained on.
+        control: Secure aggregation shows only sums. With differential privacy, a budget bounds the inference, and nothing refunds it.
+        remaining: Both are off by default. A sum without noise still reveals membership better than chance.
+        tests:
+          test/actors/learning/adversaries/curious.long.test.ts: ['changes no model, and finds less in a sum']
+          test/protocols/personal-data/store.test.ts: ['a budget pays until the next charge would exceed it, and nothing refunds it']
+      - id: person-disclosed
+        category: data disclosure
+        threat: Rows are used for another purpose, or chat texts stay on a disk.
+        control: Rows are encrypted for each person, and open only for the consented purpose. Closing a chat erases its texts.
+        remaining: The worker's owner has the keys.
+        tests:
+          test/protocols/personal-data/store.test.ts: ['rows open only for their own person, under a standing consent and with the key']
+          test/protocols/learning/private-training/acts.test.ts: ['are not used for another purpose, and damaged ones not at all']
+          test/apps/peers/operations.long.test.ts: ['chats in each mode, and leaves no text in any file']
+      - id: person-unaware
+        category: unawareness
+        threat: A person does not know what is stored, or cannot see or withdraw it.
+        control: The privacy notice is filled from an inventory that tests hold to what nodes write. Commands give access and revoke.
+        remaining: The operator must publish the notice, and answer requests.
+        tests:
+          test/assets/operator/inventory.long.test.ts:
+            - the inventory lists every record and vault entry that the roles write, and no entry that none writes
+          test/apps/launch/notices.test.ts: ['a notice lists what the roles of the scenario store, and nothing of other roles']
+          test/assets/operator/launch.long.test.ts: [the commands of the runbook work on a deployed training]
+      - id: person-kept
+        category: non-compliance
+        threat: Rows are used without consent, or outlast their retention or a deletion.
+        control: A worker checks each consent in each round, and destroys a key when its retention ends. A deletion reaches named copies.
+        remaining: Models keep what they learned. An idle worker destroys no key.
+        tests:
+          test/actors/learning/private-learning.test.ts:
+            - revoked persons stay out, also after a restart, and a worker without any releases nothing
+            - rows are deleted when their retention ends
+          test/apps/learning/cli/personal-data.test.ts: ['a deletion goes on after a backup that fails, and leaves neither key nor ciphertext']

@@ -1,0 +1,61 @@
+/** How a verb of `orrery chain` ends: with a result in words and in JSON, or with a named failure. */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { printableJson } from '../../../kernel/plain-words.ts';
+import { jsonOf } from '../../../platform/json-value.ts';
+import { exitCodes } from '../../../terminal/exit-codes.ts';
+import type { Terminal } from '../../../terminal/terminal.ts';
+
+export interface Shown {
+  readonly json: ValueMap;
+  readonly lines: readonly string[];
+  readonly exitCode?: number;
+}
+
+const codes = {
+  /** The chain refused, or does not have what was asked for. */
+  declined: exitCodes.fail,
+  /** A proof, a certificate or a checkpoint does not hold. */
+  notVerified: exitCodes.fail,
+  /** No node gave an answer, though one may later. */
+  unavailable: exitCodes.stalled,
+  /** A transaction was sent, and is not known to be final. */
+  pending: exitCodes.stalled,
+} as const;
+
+export class ChainFailed extends Error {
+  override readonly name = 'ChainFailed';
+  readonly kind: keyof typeof codes;
+  /** One word, for scripts. */
+  readonly reason: string;
+  readonly facts: ValueMap;
+
+  constructor(kind: keyof typeof codes, reason: string, message: string, facts: ValueMap = {}) {
+    super(message);
+    this.kind = kind;
+    this.reason = reason;
+    this.facts = facts;
+  }
+}
+
+/** Prints the outcome of a verb, and returns its exit code. A `CommandRefused` passes through to the command line's own handling. */
+export async function show(verb: () => Shown | Promise<Shown>, asJson: boolean, terminal: Terminal): Promise<number> {
+  try {
+    const { json, lines, exitCode = exitCodes.pass } = await verb();
+    for (const line of asJson ? [printableJson(jsonOf(json))] : lines) terminal.result(line);
+    return exitCode;
+  } catch (error) {
+    if (!(error instanceof ChainFailed)) throw error;
+    const { kind, reason, message, facts } = error;
+    terminal.words(`orrery: ${message}`);
+    if (asJson) terminal.result(printableJson(jsonOf({ error: kind, reason, message, ...facts })));
+    return terminal.interrupted.aborted ? exitCodes.interrupted : codes[kind];
+  }
+}
+
+/** Rows with aligned columns. */
+export function tableLines(rows: readonly (readonly (string | number)[])[]): string[] {
+  const texts = rows.map((row) => row.map(String));
+  const widthOf = (column: number): number => Math.max(...texts.map((row) => row[column]?.length ?? 0));
+  const widths = (texts[0] ?? []).map((_, column) => widthOf(column));
+  return texts.map((row) => row.map((text, column) => text.padEnd(widths[column] ?? 0)).join('  ').trimEnd());
+}

@@ -1,0 +1,141 @@
+/** Reads the state and the blocks of a chain from one validator, and returns only what it has verified. */
+import * as Schema from 'effect/Schema';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { Head } from '../../../protocols/chain/heads.ts';
+import { blockDigest } from '../../../protocols/chain/ledger/blocks.ts';
+import type { Block, Header } from '../../../protocols/chain/ledger/blocks.ts';
+import { parametersKey } from '../../../protocols/chain/ledger/entries.ts';
+import type { Key } from '../../../protocols/chain/ledger/entries.ts';
+import type { Certificate } from '../../../protocols/chain/simplex/votes.ts';
+import { entrySchemaOf } from './entry-schemas.ts';
+import { readFile } from './files.ts';
+import type { Call } from './flags.ts';
+import { furthestOf, validatorsOf } from './nodes.ts';
+import type { Status, Validator } from './nodes.ts';
+import { ChainFailed } from './outcomes.ts';
+import type { Shown } from './outcomes.ts';
+import { notVerified, trustOf, Verifier } from './verifier.ts';
+import type { Proved } from './verifier.ts';
+
+/** More than a validator keeps. */
+const walkMax = 4_096;
+
+/** The verifier of `--checkpoint`, if that is given. */
+export async function ownVerifier({ flags: { checkpoint: file } }: Call): Promise<Verifier | undefined> {
+  return file === undefined ? undefined : new Verifier({ ...await readFile('checkpoint', file), file });
+}
+
+/**
+ * Takes the validator that claims the highest block, or the next one if it cannot prove that. Without a verifier, the chosen validator
+ * names the set itself.
+ */
+export async function openReader(validators: readonly Validator[], own: Verifier | undefined, chain = own?.anchor.chain): Promise<Reader> {
+  const { validator, status } = await furthestOf(validators, chain);
+  const others = validators.filter((other) => other !== validator);
+  try {
+    const verifier = own ?? new Verifier({ ...await validator.ask('chain.checkpoint'), signatures: status.signatures, node: status.node });
+    if (others.length > 0) await new Reader(validator, status, verifier).proved(parametersKey);
+    return new Reader(validator, status, verifier);
+  } catch (error) {
+    // An expired checkpoint is proved, and a validator on a fork would not show it.
+    if (!(error instanceof ChainFailed) || others.length === 0 || error.reason === 'expired') throw error;
+    return openReader(others, own, chain).catch(() => Promise.reject(error));
+  }
+}
+
+export const readerOf = async (call: Call): Promise<Reader> => openReader(validatorsOf(call), await ownVerifier(call));
+
+export class Reader {
+  readonly validator: Validator;
+  readonly status: Status;
+  readonly verifier: Verifier;
+  /** The lowest and the highest block from which entries were read. */
+  #heights: readonly [number, number] | undefined;
+
+  constructor(validator: Validator, status: Status, verifier: Verifier) {
+    this.validator = validator;
+    this.status = status;
+    this.verifier = verifier;
+  }
+
+  get chain(): string {
+    return this.verifier.anchor.chain;
+  }
+
+  readonly #handoverOf = async (epoch: number): Promise<Head> => {
+    try {
+      return await this.validator.ask('chain.handover', { epoch });
+    } catch (error) {
+      if (!(error instanceof ChainFailed && error.kind === 'declined')) throw error;
+      throw notVerified('noHandover', `${this.validator.name} lacks the handover of epoch ${epoch}: get a newer checkpoint`);
+    }
+  };
+
+  async proved(key: string): Promise<Proved> {
+    const proved = await this.validator.ask('chain.prove', { key });
+    const { height } = proved.header;
+    if (proved.key !== key) throw notVerified('otherKey', `${this.validator.name} proved another entry than ${key}`);
+    if (height < this.verifier.anchor.height) {
+      throw new ChainFailed('unavailable', 'behind', `${this.validator.name} is at block ${height}, behind the checkpoint`);
+    }
+    // Otherwise a validator could have itself chosen by a high claim, and then show an old nonce.
+    if (height < this.status.height) {
+      throw new ChainFailed('unavailable', 'behind', `${this.validator.name} claims block ${this.status.height}, and proves ${height}`);
+    }
+    await this.verifier.checkProof(proved, this.#handoverOf);
+    const [lowest, highest] = this.#heights ?? [height, height];
+    this.#heights = [Math.min(lowest, height), Math.max(highest, height)];
+    return proved;
+  }
+
+  /** `entry` is null if it is proved to be absent. */
+  async read<Entry extends Value>(key: Key<Entry>): Promise<{ readonly entry: Entry | null; readonly header: Header }> {
+    const { value, header } = await this.proved(key);
+    if (value === null || Schema.is(entrySchemaOf(key))(value)) return { entry: value as Entry | null, header };
+    throw notVerified('malformedEntry', `the entry ${key} does not have the form that this Orrery knows`);
+  }
+
+  async entry<Entry extends Value>(key: Key<Entry>): Promise<Entry | null> {
+    return (await this.read(key)).entry;
+  }
+
+  /** An entry that every state has. */
+  async need<Entry extends Value>(key: Key<Entry>): Promise<{ readonly entry: Entry; readonly header: Header }> {
+    const { entry, header } = await this.read(key);
+    if (entry === null) throw notVerified('malformedEntry', `the state has no entry ${key}`);
+    return { entry, header };
+  }
+
+  /** A block whose body is that of its header, and that is not yet known to be final. */
+  async unverifiedBlock(height: number): Promise<{ block: Block; digest: string; certificate: Certificate | null }> {
+    const { block, certificate } = await this.validator.ask('chain.block', { height });
+    const digest = blockDigest(block);
+    if (digest === null || block.header.height !== height) throw notVerified('badBlock', `the block ${height} that was shown is not whole`);
+    return { block, digest, certificate };
+  }
+
+  /** A block without a usable certificate is verified through its descendants. */
+  async block(height: number): Promise<{ readonly block: Block; readonly digest: string }> {
+    const first = await this.unverifiedBlock(height);
+    const { anchor } = this.verifier;
+    let last = first;
+    for (let steps = 0; steps < walkMax; steps += 1) {
+      const { header } = last.block;
+      if (header.height === anchor.height || (last.certificate !== null && header.epoch >= anchor.set.epoch)) break;
+      const child = await this.unverifiedBlock(header.height + 1);
+      if (child.block.header.parent !== last.digest) throw notVerified('badBlock', `block ${header.height + 1} has another parent`);
+      last = child;
+    }
+    await this.verifier.checkFinal(last.block.header, last.certificate, this.#handoverOf);
+    return first;
+  }
+
+  /** Adds to a result which blocks it comes from, and what it was verified against. */
+  shown(json: ValueMap, lines: readonly string[]): Shown {
+    const { json: verified, words } = trustOf(this.verifier.anchor);
+    if (this.#heights === undefined) return { json: { ...json, verified }, lines: [...lines, words] };
+    const [lowest, height] = this.#heights;
+    const when = lowest === height ? `As of block ${height}.` : `As of blocks ${lowest} to ${height}.`;
+    return { json: { ...json, height, verified }, lines: [...lines, `${when} ${words}`] };
+  }
+}

@@ -1,0 +1,205 @@
+/** The verbs that show a chain: `status`, `block`, `account`, `validators`, `parameters`, `proposal` and `model`. */
+import { counted, printable } from '../../../kernel/plain-words.ts';
+import {
+  accountKey, candidatesKey, jobKey, openProposalsKey, parametersKey, proposalKey, reputationKey, roundKey, setKey, stakeKey, validatorKey,
+} from '../../../protocols/chain/ledger/entries.ts';
+import type { ProposalEntry, ValidatorEntry } from '../../../protocols/chain/ledger/entries.ts';
+import { roundsKept } from '../../../protocols/chain/ledger/jobs.ts';
+import { parameterNames, parameterRules } from '../../../protocols/chain/ledger/parameters.ts';
+import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
+import { transactionId } from '../../../protocols/chain/ledger/transactions.ts';
+import type { Transaction } from '../../../protocols/chain/ledger/transactions.ts';
+import { memberKey } from '../../../protocols/market/entries.ts';
+import { exitCodes } from '../../../terminal/exit-codes.ts';
+import { changeWords, countOf, decimal, idOf } from './flags.ts';
+import type { Call } from './flags.ts';
+import { marketModel } from './market.ts';
+import { standingOf, validatorsOf } from './nodes.ts';
+import type { Standing } from './nodes.ts';
+import { ChainFailed, tableLines } from './outcomes.ts';
+import type { Shown } from './outcomes.ts';
+import { readerOf } from './reader.ts';
+import { accountToRead } from './wallets.ts';
+
+/** A node whose identity is not the one from which the genesis was made follows the chain without a complaint. */
+async function keyProblems(standing: Standing): Promise<string[]> {
+  if (!('status' in standing) || standing.status.standing !== 'following') return [];
+  const { validator, status: { node, epoch } } = standing;
+  const { set } = await validator.ask('chain.checkpoint');
+  if (set.epoch !== epoch || !set.members.some((member) => member.node === node)) return [];
+  return [`${node} is in the set under another vote key, and cannot vote: deploy it with the identity from which that key was made`];
+}
+
+export async function status(call: Call): Promise<Shown> {
+  const standings = await Promise.all(validatorsOf(call).map((validator) => standingOf(validator)));
+  const answers = standings.flatMap((one) => ('status' in one ? [one.status] : []));
+  const silent = standings.flatMap((one) => ('failure' in one ? [one.failure.message] : []));
+  const conflicts = answers.flatMap((one, index) => {
+    const other = answers.slice(0, index).find(({ chain, height, digest }) =>
+      chain !== one.chain || (height === one.height && digest !== one.digest));
+    if (other === undefined) return [];
+    return [`${other.node} and ${one.node} have different ${other.chain === one.chain ? `blocks at height ${one.height}` : 'geneses'}`];
+  });
+  const stuck = answers.filter(({ standing }) => standing === 'halted' || standing === 'expired');
+  const warnings = (await Promise.all(standings.map(keyProblems))).flat();
+  for (const words of [...silent, ...conflicts, ...warnings]) call.terminal.words(words);
+  const rows = answers.map(({ node, standing, height, digest, epoch, view, leader, mempool }) =>
+    [node, standing, height, digest.slice(0, 12), epoch, view, leader, mempool]);
+  const lines = answers.length === 0 ? [] : [
+    ...tableLines([['node', 'standing', 'height', 'block', 'epoch', 'view', 'leader', 'mempool'], ...rows]),
+    `Chain ${answers[0]!.chain}. Each row is the node's own word.`,
+  ];
+  const exitCode = conflicts.length + stuck.length > 0 ? exitCodes.fail : silent.length > 0 ? exitCodes.stalled : exitCodes.pass;
+  return { json: { validators: answers, silent, conflicts, warnings }, lines, exitCode };
+}
+
+function shownTransaction(transaction: Transaction) {
+  const { from, nonce, fee, action } = transaction;
+  const amounts = {
+    ...('amount' in action ? { amount: decimal(action.amount) } : {}), ...('reward' in action ? { reward: decimal(action.reward) } : {}),
+  };
+  return { id: transactionId(transaction), from, nonce, fee: decimal(fee), action: { ...action, ...amounts } };
+}
+
+export async function block(call: Call, written: string | undefined): Promise<Shown> {
+  const asked = written === undefined ? undefined : countOf(written, 'the height', 1);
+  const reader = await readerOf(call);
+  const { node, height: newest, oldestBlock } = reader.status;
+  const height = asked ?? Math.max(newest, 1);
+  const { block: { header, transactions, evidence }, digest } = await reader.block(height).catch((error: unknown) => {
+    if (!(error instanceof ChainFailed && error.kind === 'declined')) throw error;
+    const has = oldestBlock === null ? 'no block' : `the blocks ${oldestBlock} to ${newest}`;
+    throw new ChainFailed('declined', error.reason, `${node} has ${has}, and not block ${height}`);
+  });
+  const shown = transactions.map(shownTransaction);
+  const { epoch, view, parent, state, next } = header;
+  return reader.shown({ digest, header, transactions: shown, evidence }, [
+    ...tableLines([
+      ['block', `${height}, of epoch ${epoch} and view ${view}${next === null ? '' : '; it ends its epoch'}`],
+      ['digest', digest], ['parent', parent], ['state', state], ['transactions', shown.length],
+      ...evidence.map(({ key }) => ['double vote', `of the key ${key}`]),
+    ]),
+    ...shown.map(({ id, from, nonce, fee, action }) => {
+      const what = `${action.type}${'amount' in action ? ` ${action.amount}` : ''}${'to' in action ? ` to ${action.to}` : ''}`;
+      return `  ${id}\n    from ${from}, nonce ${nonce}, fee ${fee}\n    ${what}`;
+    }),
+  ]);
+}
+
+function sanctionOf({ isTombstoned, jailedUntil }: ValidatorEntry): string | undefined {
+  return isTombstoned ? 'tombstoned' : jailedUntil === null ? undefined : `jailed until block ${jailedUntil}`;
+}
+
+export async function account(call: Call, name: string): Promise<Shown> {
+  const id = accountToRead(name, call);
+  const reader = await readerOf(call);
+  const { entry, header } = await reader.read(accountKey(id));
+  const [stake, registered, earned] = [
+    await reader.entry(stakeKey(id)), await reader.entry(validatorKey(id)), await reader.entry(reputationKey(id)),
+  ];
+  const reputation = earned && decayed(earned, Math.max(header.height, earned.at), (await reader.need(parametersKey)).entry).score;
+  const [balance, nonce, bonded] = [decimal(entry?.balance ?? 0), entry?.nonce ?? 0, decimal(stake?.bonded ?? 0)];
+  const unbonding = (stake?.unbonding ?? []).map(({ amount, until }) => ({ amount: decimal(amount), until }));
+  const validator = registered
+    && { node: registered.node, key: registered.key, jailedUntil: registered.jailedUntil, isTombstoned: registered.isTombstoned };
+  const last = nonce === 0 ? null : entry!.last;
+  const member = await reader.entry(memberKey(id));
+  const inMarket = member && { role: member.role, standing: member.standing, stake: decimal(member.stake), locked: decimal(member.locked) };
+  const json = {
+    account: id, exists: entry !== null, balance, nonce, last, bonded, unbonding, validator, reputation,
+    ...(inMarket && { market: inMarket }),
+  };
+  return reader.shown(json, tableLines([
+    ['account', id], ['balance', entry === null ? '0 (the chain has no such account)' : balance], ['next nonce', nonce],
+    ...(stake === null ? [] : [['bonded', bonded]]),
+    ...unbonding.map(({ amount, until }) =>
+      ['unbonding', `${amount} ${until === null ? 'from the next election on' : `until block ${until}`}`]),
+    ...(registered === null ? [] : [['validator', [registered.node, sanctionOf(registered)].filter(Boolean).join(', ')]]),
+    ...(inMarket === null ? [] : [
+      ['market stake', `${inMarket.stake}, of which ${inMarket.locked} is locked; ${inMarket.role}, ${inMarket.standing}`],
+    ]),
+    ...(reputation === null ? [] : [['reputation', reputation]]),
+  ]));
+}
+
+export async function validators(call: Call): Promise<Shown> {
+  const reader = await readerOf(call);
+  const { entry: { epoch, members } } = await reader.need(setKey);
+  const { entry: candidates } = await reader.need(candidatesKey);
+  const listed = [];
+  for (const id of new Set([...members.map((member) => member.account), ...candidates])) {
+    const { entry } = await reader.need(validatorKey(id));
+    const power = members.find((member) => member.account === id)?.power ?? 0;
+    const bonded = decimal((await reader.entry(stakeKey(id)))?.bonded ?? 0);
+    const standing = sanctionOf(entry) ?? (power === 0 ? 'candidate' : candidates.includes(id) ? 'member' : 'leaving');
+    listed.push({ node: entry.node, standing, power, bonded, missed: entry.turns.replaceAll('.', '').length, account: id, key: entry.key });
+  }
+  const rows = listed.map((one) => [one.node, one.standing, one.power, one.bonded, one.missed, one.account]);
+  return reader.shown({ epoch, validators: listed }, [
+    `Epoch ${epoch} has ${counted(members.length, 'validator')}.`,
+    ...tableLines([['node', 'standing', 'power', 'bonded', 'missed turns', 'account'], ...rows]),
+  ]);
+}
+
+export async function parameters(call: Call): Promise<Shown> {
+  const reader = await readerOf(call);
+  const { entry } = await reader.need(parametersKey);
+  const rows = parameterNames.map((name) => [name, decimal(entry[name]), parameterRules[name].about] as const);
+  return reader.shown({ parameters: Object.fromEntries(rows.map(([name, value]) => [name, value])) }, tableLines(rows));
+}
+
+function shownProposal(id: string, { title, proposer, changes, status: stage, poll, executesAt }: ProposalEntry) {
+  const votes = poll && {
+    for: decimal(poll.for), against: decimal(poll.against), abstain: decimal(poll.abstain), quorum: decimal(poll.quorum),
+    snapshot: poll.snapshot, deadline: poll.deadline,
+  };
+  const values = Object.fromEntries(changes.map(({ parameter, value }) => [parameter, decimal(value)]));
+  const lines = tableLines([
+    ['proposal', id], ['title', printable(title)], ['changes', changeWords(changes)], ['status', stage], ['proposer', proposer],
+    ...(votes === null ? [['votes', 'none: the council scheduled it']] : [
+      ['votes', `${votes.for} for, ${votes.against} against, ${votes.abstain} abstaining; the quorum is ${votes.quorum}`],
+      ['deadline', `block ${votes.deadline}`],
+    ]),
+    ...(executesAt === null || stage === 'cancelled' ? [] : [['takes effect', `after block ${executesAt}`]]),
+  ]);
+  return { json: { id, title, proposer, changes: values, status: stage, poll: votes, executesAt }, lines };
+}
+
+export async function proposal(call: Call, written: string | undefined): Promise<Shown> {
+  const asked = written === undefined ? undefined : idOf(written, 'proposal');
+  const reader = await readerOf(call);
+  const found = [];
+  for (const id of asked === undefined ? (await reader.need(openProposalsKey)).entry : [asked]) {
+    const entry = await reader.entry(proposalKey(id));
+    if (entry === null) throw new ChainFailed('declined', 'unknownProposal', `the chain has no proposal ${id}`);
+    found.push(shownProposal(id, entry));
+  }
+  const lines = found.length === 0 ? ['No proposal is active or queued.'] : found.flatMap((one) => [...one.lines, '']);
+  return reader.shown({ proposals: found.map(({ json }) => json) }, lines);
+}
+
+export async function model(call: Call, written: string): Promise<Shown> {
+  const id = idOf(written, 'job');
+  const asked = call.flags.round === undefined ? undefined : countOf(call.flags.round, '--round', 1);
+  const reader = await readerOf(call);
+  const job = await reader.entry(jobKey(id));
+  if (job === null) return marketModel(reader, id, asked);
+  const number = asked ?? job.round;
+  const round = number === 0 ? null : await reader.entry(roundKey(id, number));
+  if (round === null && number > 0) {
+    const words = `there is no round ${number}: the job has closed ${job.round}, and the state keeps the last ${roundsKept}`;
+    throw new ChainFailed('declined', 'unknownRound', words);
+  }
+  const contributors = (round?.contributors ?? []).map((one) => ({ ...one, pay: decimal(one.pay) }));
+  const { sponsor, status: stage, model: current, round: closed, rounds, deadline } = job;
+  const json = {
+    job: id, sponsor, status: stage, model: current, closed, rounds, deadline, reward: decimal(job.reward), escrow: decimal(job.escrow),
+    round: round && { ...round, number, contributors },
+  };
+  const progress = `${stage}; ${closed} of ${counted(rounds, 'round')} closed`;
+  const rows = [['job', id], ['sponsor', sponsor], ['status', progress], ['current model', current]];
+  if (round === null) return reader.shown(json, tableLines(rows));
+  rows.push(['round', `${number}, closed in block ${round.height}`], ['its model', round.model], ['evidence', round.evidence]);
+  const earners = contributors.map((one) => [one.account, one.samples, one.pay]);
+  return reader.shown(json, [...tableLines(rows), ...tableLines([['contributor', 'samples', 'pay'], ...earners])]);
+}

@@ -1,0 +1,35 @@
+/** `orrery privacy encrypt`: encrypts the vault of a stopped node, changes its passphrase, or removes it. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { passphraseFor, variablesOf } from '../../../../live/node/storage/encryption.ts';
+import { rewriteVaultFile } from '../../../../live/node/storage/vault-file.ts';
+import { CommandRefused } from '../../../../terminal/command-refused.ts';
+import { exitCodes } from '../../../../terminal/exit-codes.ts';
+import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import { refusalOf, StoppedWorker } from './worker-folder.ts';
+
+export interface EncryptFlags {
+  readonly remove?: boolean;
+}
+
+export function encrypt(folder: string, { remove = false }: EncryptFlags, { terminal }: Surroundings): number {
+  const [path, variables] = [join(folder, 'vault'), variablesOf('VAULT').join(' or ')];
+  if (!existsSync(path)) {
+    const advice = `name the folder that \`data\` gives. A node that starts with ${variables} encrypts its new vault`;
+    throw new CommandRefused(`${folder} has no vault: ${advice}`);
+  }
+  const node = new StoppedWorker(folder);
+  try {
+    const passphrase = remove ? undefined : (passphraseFor('NEW_VAULT') ?? passphraseFor('VAULT'));
+    if (passphrase === undefined && !remove) throw new CommandRefused(`there is no passphrase: set ${variables}`);
+    rewriteVaultFile(folder, passphrase);
+  } catch (error) {
+    throw refusalOf(error);
+  } finally {
+    node.close();
+  }
+  terminal.result(remove
+    ? `${path} is not encrypted. Start its node without ${variables}.`
+    : `${path} is encrypted. Its node and every command that opens it need this passphrase in ${variables}.`);
+  return exitCodes.pass;
+}

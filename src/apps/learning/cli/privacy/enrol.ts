@@ -1,0 +1,225 @@
+/** `orrery privacy enrol`: stores consents, budgets and encrypted rows at a stopped worker. It takes all persons, or none. */
+import { readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { shardKey } from '../../../../actors/learning/worker/context.ts';
+import { ActRefused } from '../../../../crypto/acts.ts';
+import type { ActContext } from '../../../../crypto/acts.ts';
+import { equalBytes } from '../../../../kernel/bytes.ts';
+import { makeNodeId } from '../../../../kernel/ids.ts';
+import type { NodeId } from '../../../../kernel/ids.ts';
+import { counted } from '../../../../kernel/plain-words.ts';
+import { DatasetRefused, decodeDataset, encodeDataset, selectSamples } from '../../../../ml/data/dataset.ts';
+import { fewOf } from '../../../../ml/data/own-samples.ts';
+import { gunzipData } from '../../../../platform/gunzip.ts';
+import { orRefuse } from '../../../../platform/refused.ts';
+import { budgetFaults } from '../../../../protocols/personal-data/budget.ts';
+import type { Limit } from '../../../../protocols/personal-data/budget.ts';
+import { consentFaults, faultOfConsent } from '../../../../protocols/personal-data/consent.ts';
+import type { Consent, Use } from '../../../../protocols/personal-data/consent.ts';
+import { readPersonalRows } from '../../../../protocols/personal-data/rows.ts';
+import { accountsOf, enrolPerson, openRows, personalHandles, personsMax, sealRows } from '../../../../protocols/personal-data/store.ts';
+import type { Account, SealedRows } from '../../../../protocols/personal-data/store.ts';
+import { largeDelta } from '../../../../protocols/learning/private-training/delta-advice.ts';
+import { rowsMaxOf } from '../../../../protocols/learning/private-training/enrolled-weights.ts';
+import type { EnrolledWeights } from '../../../../protocols/learning/private-training/enrolled-weights.ts';
+import type { TrainingOptions } from '../../../../protocols/learning/training/options.ts';
+import { CommandRefused } from '../../../../terminal/command-refused.ts';
+import { exitCodes } from '../../../../terminal/exit-codes.ts';
+import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import { checkedConsent, now, readBytes, readDocuments } from './document-files.ts';
+import { inOneEncoding } from './enrolled-encoding.ts';
+import { numberOf } from './flag-values.ts';
+import { loadTraining, rowFormIn } from './training-scenario.ts';
+import type { LoadedTraining } from './training-scenario.ts';
+import { blobOfRows, requireNodeFolder, StoppedWorker, workerOf } from './worker-folder.ts';
+
+export interface EnrolFlags {
+  readonly consent: string;
+  readonly rows?: string;
+  readonly subjectColumn: string;
+  readonly epsilon?: string;
+  readonly id?: string;
+  readonly set: readonly string[];
+}
+
+interface Enrolment {
+  readonly node: NodeId;
+  readonly use: Use;
+  readonly limit: Limit | null;
+  readonly consents: ReadonlyMap<string, Consent>;
+  /** Encoded data sets, by subject. */
+  readonly rows: ReadonlyMap<string, Uint8Array>;
+  /** Their `Encoding`, unless the data set is built in. */
+  readonly encoding: string | undefined;
+}
+
+type Enrolled = NonNullable<ReturnType<StoppedWorker['enrolled']>>;
+
+const otherDataRemedy = 'enrol all persons in one command, or use a new data product';
+
+function refuse(message: string): never {
+  throw new CommandRefused(`${message}. No person was enrolled.`);
+}
+
+/** By subject. A consent that begins later is taken; the worker waits for it. */
+function readConsents(path: string, use: Use): Map<string, Consent> {
+  const files = orRefuse('read', path, () => (statSync(path).isDirectory()
+    ? readdirSync(path).filter((name) => /^[^.].*\.jsonl?$/iu.test(name)).sort().map((name) => join(path, name)) : [path]));
+  if (files.length === 0) refuse(`${path} has no .json or .jsonl file: \`orrery privacy consent\` writes manifests`);
+  const consents = new Map<string, Consent>();
+  for (const { where, value: consent } of files.flatMap(readDocuments).map(checkedConsent)) {
+    const { subject, purpose, dataProduct, retention: { from } } = consent;
+    const fault = faultOfConsent(consent, subject, { ...use, at: from > use.at ? from : use.at });
+    const uses = `: it covers ${purpose} on ${dataProduct}, and the scenario needs ${use.purpose} on ${use.dataProduct}`;
+    if (fault !== undefined) refuse(`${where} (${subject}): ${consentFaults[fault]}${fault === 'otherUse' ? uses : ': get a new consent'}`);
+    if ((consents.get(subject) ?? consent).hash !== consent.hash) refuse(`${where} is a second consent of ${subject}: keep one of them`);
+    consents.set(subject, consent);
+  }
+  return consents;
+}
+
+function readRows(
+  training: LoadedTraining, subjects: ReadonlySet<string>, flags: EnrolFlags, say: (line: string) => void,
+): Map<string, Uint8Array> {
+  const { rows: name, subjectColumn } = flags;
+  if (training.options['train'] === null) {
+    if (name !== undefined) refuse('the quadratic model learns from no rows: leave --rows out');
+    return new Map(Array.from(subjects, (subject) => [subject, new Uint8Array(0)]));
+  }
+  if (name === undefined) return new Map();
+  try {
+    const { persons, notes } = readPersonalRows({ name, bytes: readBytes(name, 512) }, rowFormIn(training), subjectColumn, gunzipData);
+    if (persons.has('') && (subjects.size > 1 || subjectColumn !== 'subject')) {
+      refuse(`${name} has no column "${subjectColumn}" that says whose each row is: add it, or name another with --subject-column`);
+    }
+    const [only] = subjects;
+    const rows = new Map(Array.from(persons, ([subject, data]) => [subject || only!, encodeDataset(data)]));
+    const strangers = [...rows.keys()].filter((subject) => !subjects.has(subject));
+    if (strangers.length > 0) refuse(`${name} has rows of ${fewOf(strangers)}, who gave no consent: add the manifests, or remove the rows`);
+    for (const note of notes) say(`${name}: ${note}`);
+    return rows;
+  } catch (error) {
+    if (error instanceof DatasetRefused) refuse(error.message);
+    throw error;
+  }
+}
+
+const layoutOf = (rows: Uint8Array): Uint8Array =>
+  (rows.length === 0 ? rows : encodeDataset(selectSamples(decodeDataset(rows, 'rows'), [])));
+
+/** A worker refuses to train if the rows of its persons differ in their layout. */
+function requireSameLayout(vault: ActContext, kept: readonly SealedRows[], { rows, use }: Enrolment): void {
+  const [fresh] = rows.values();
+  for (const one of fresh === undefined ? [] : kept) {
+    const opened = openRows(vault, one, use);
+    if (typeof opened === 'string') continue;
+    if (equalBytes(layoutOf(opened), layoutOf(fresh!))) return;
+    refuse(`the rows of ${one.subject} were enrolled for another data set: ${otherDataRemedy}`);
+  }
+}
+
+/** Changes the vault, and gives the blob of all rows. */
+function enrolAll(vault: ActContext, before: Enrolled, enrolment: Enrolment, notes: string[]): Uint8Array {
+  const { node, use: { dataProduct }, limit, consents, rows } = enrolment;
+  // Rows whose key is gone are dropped, so that they do not pass for those of a person who consents again.
+  const kept = before.rows.filter((one) =>
+    vault.get(personalHandles.key(one)) !== undefined && !(one.dataProduct === dataProduct && rows.has(one.subject)));
+  const holding = new Set(kept.filter((one) => one.dataProduct === dataProduct).map(({ subject }) => subject));
+  const lacking = [...consents.keys()].filter((subject) => !rows.has(subject) && !holding.has(subject));
+  if (lacking.length > 0) refuse(`there are no rows of ${fewOf(lacking)}: give them with --rows, or leave those manifests out`);
+  if (kept.length + rows.size > personsMax) refuse(`a worker holds at most ${personsMax} persons: enrol the others at another worker`);
+  for (const consent of consents.values()) {
+    try {
+      enrolPerson(vault, node, consent, limit);
+    } catch (error) {
+      if (!(error instanceof ActRefused) || error.message !== 'revoked') throw error;
+      refuse(`${consent.subject} has revoked their consent: only a new one that begins after the revocation counts`);
+    }
+  }
+  const all = inOneEncoding(vault, dataProduct, { kept, added: rows }, {
+    current: enrolment.encoding, stored: before.encodings.get(dataProduct), isTraining: before.keys.includes(shardKey),
+  });
+  if (typeof all === 'string') refuse(`the earlier rows were enrolled for another data set (${all}): ${otherDataRemedy}`);
+  if (all.note !== undefined) notes.push(all.note);
+  requireSameLayout(vault, all.kept, { ...enrolment, rows: all.added });
+  const encodings = new Map(before.encodings);
+  if (all.encoding === undefined) encodings.delete(dataProduct);
+  else encodings.set(dataProduct, all.encoding);
+  const sealed = Array.from(all.added, ([subject, bytes]) => sealRows(vault, { subject, dataProduct }, bytes)!);
+  return blobOfRows([...all.kept, ...sealed], encodings);
+}
+
+/** What the owner might not expect of the persons that were just enrolled. */
+function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrolment): string[] {
+  const own = accounts.filter(({ subject, dataProduct }) => dataProduct === use.dataProduct && consents.has(subject));
+  const remark = (words: string, applies: (account: Account) => boolean): string[] => {
+    const subjects = own.filter(applies).map(({ subject }) => subject);
+    return subjects.length === 0 ? [] : [`${fewOf(subjects)}: ${words}.`];
+  };
+  const faults = limit === null ? [] : (['missingBudget', 'damagedBudget', 'foreignBudget'] as const);
+  const persons = accounts.filter(({ dataProduct }) => dataProduct === use.dataProduct).length;
+  return [
+    ...largeDelta(limit?.delta ?? 0, persons, 'person').map((sentence) => `warning: ${sentence}`),
+    ...remark(consentFaults.notYetValid, ({ consent }) => consent === 'notYetValid'),
+    ...remark('the budget keeps its earlier limit and all its charges', (one) =>
+      one.charges.length > 0 || (one.limit !== null && (one.limit.epsilon !== limit?.epsilon || one.limit.delta !== limit.delta))),
+    ...faults.flatMap((fault) =>
+      remark(`${budgetFaults[fault]}, and enrolling again opens no new one, so nothing is released`, ({ budget }) => budget === fault)),
+  ];
+}
+
+/** Tells of a limited weight while the scenario can still be changed. */
+function weightWarnings(weights: EnrolledWeights | undefined, node: NodeId, rows: number): string[] {
+  const rowsMax = weights === undefined ? Infinity : rowsMaxOf(weights, node);
+  if (rows <= rowsMax) return [];
+  const remedy = "give each worker's rows in training.consent.rowsAt, in the scenario of every node";
+  return [`warning: ${node} will weigh as if it had only ${counted(rowsMax, 'row')}: ${remedy}.`];
+}
+
+/** The persons are enrolled by now, so a failure here is no failure of the command. */
+function compactOrWarn(worker: StoppedWorker, warn: (line: string) => void): void {
+  try {
+    worker.compact();
+  } catch (error) {
+    if (!(error instanceof CommandRefused)) throw error;
+    warn(`Replaced rows may remain in the file, encrypted: ${error.message}`);
+  }
+}
+
+export async function enrol(name: string, folder: string, flags: EnrolFlags, surroundings: Surroundings): Promise<number> {
+  const { terminal } = surroundings;
+  requireNodeFolder(folder, true);
+  const node = workerOf(folder, flags.id);
+  const training = await loadTraining(name, flags.set, 'deployed', surroundings);
+  const { file, scenario } = training;
+  const { consent: terms, privacy, modelProvenance, enrolledWeights } = training.options as unknown as TrainingOptions;
+  if (terms === undefined) refuse(`the workers of ${file} train on dealt rows: set training.consent.rows to enrolled`);
+  if (!scenario.nodes['worker']?.some((index) => makeNodeId('worker', index) === node)) refuse(`${file} has no ${node}: correct --id`);
+  if (privacy === undefined && flags.epsilon !== undefined) refuse(`${file} has no training.privacy: leave --epsilon out`);
+  const own = flags.epsilon === undefined ? undefined : numberOf('--epsilon', flags.epsilon, [0.001, 1e6]);
+  const limit = privacy === undefined ? null : { epsilon: own ?? privacy.epsilon, delta: privacy.delta };
+  const use = { purpose: terms.purpose, dataProduct: terms.dataProduct, at: now() };
+  const consents = readConsents(flags.consent, use);
+  const read = readRows(training, new Set(consents.keys()), flags, terminal.words);
+  const enrolment = { node, use, limit, consents, rows: read, encoding: modelProvenance?.encoding };
+  const worker = new StoppedWorker(folder);
+  try {
+    const remedy = 'restore records.sqlite, or move it away and enrol all persons again';
+    const before = worker.enrolled() ?? refuse(`the enrolled rows in ${folder} are damaged or of a later Orrery: ${remedy}`);
+    const notes: string[] = [];
+    await worker.changeWithRows((vault) => enrolAll(vault, before, enrolment, notes));
+    if (before.rows.length > 0) compactOrWarn(worker, terminal.words);
+    const accounts = worker.change((vault) => accountsOf(vault, node, use.at));
+    const rows = [...enrolment.rows.values()].reduce((sum, one) => sum + (one.length && decodeDataset(one, 'rows').labels.length), 0);
+    terminal.result(`Enrolled ${counted(consents.size, 'person')} with ${counted(rows, 'new row')} at ${node}.`);
+    notes.push(...weightWarnings(enrolledWeights, node, rows));
+    for (const remark of [...notes, ...remarksOn(accounts, enrolment)]) terminal.words(remark);
+    if (flags.rows !== undefined) terminal.words(`${flags.rows} still has the rows in the clear, and no deletion reaches it.`);
+  } catch (error) {
+    if (error instanceof DatasetRefused) refuse(error.message);
+    throw error;
+  } finally {
+    worker.close();
+  }
+  return exitCodes.pass;
+}

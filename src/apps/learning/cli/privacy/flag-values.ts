@@ -1,0 +1,32 @@
+/** Checks the values of flags and arguments. Each function throws `CommandRefused`. */
+import * as Schema from 'effect/Schema';
+import { printableJson } from '../../../../kernel/plain-words.ts';
+import { Name, nameForm, Timestamp } from '../../../../protocols/personal-data/documents.ts';
+import { CommandRefused } from '../../../../terminal/command-refused.ts';
+
+export type Range = readonly [min: number, max: number];
+
+const refused = (flag: string, form: string, text: string): CommandRefused =>
+  new CommandRefused(`${flag} must be ${form}, and is ${printableJson(text.slice(0, 40))}.`);
+
+export function numberOf(flag: string, text: string, [min, max]: Range, kind: 'number' | 'whole number' = 'number'): number {
+  const value = Number(text);
+  // In many countries 60.000 means sixty thousand, so it must not pass for sixty.
+  const form = kind === 'number' ? /^(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/iu : /^\d+(?:e\d+)?$/u;
+  if (form.test(text) && value >= min && value <= max) return value;
+  throw refused(flag, `a ${kind} from ${min} to ${max}`, text);
+}
+
+const [isName, isTimestamp] = [Schema.is(Name), Schema.is(Timestamp)];
+
+export function nameOf(flag: string, text: string): string {
+  if (isName(text)) return text;
+  throw refused(flag, nameForm, text);
+}
+
+/** A day means its beginning in UTC. */
+export function timeOf(flag: string, text: string): string {
+  const time = text.length === 10 ? `${text}T00:00:00Z` : text;
+  if (isTimestamp(time)) return time;
+  throw refused(flag, 'a day or time of the calendar in UTC, such as 2030-01-31 or 2030-01-31T12:00:00Z', text);
+}

@@ -1,0 +1,42 @@
+/** `orrery market deterrence`. It fails if cheating would pay, so a script can use it as a check. */
+import { capitalized } from '../../../../kernel/plain-words.ts';
+import { deterrenceOf, deterrenceRefusal, percent } from '../../../../protocols/market/deterrence.ts';
+import type { Cheat, Deterrence } from '../../../../protocols/market/deterrence.ts';
+import type { MarketParameters } from '../../../../protocols/market/parameters.ts';
+import { show, tableLines } from '../../../chain/cli/outcomes.ts';
+import { exitCodes } from '../../../../terminal/exit-codes.ts';
+import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import { loadMarket } from './market-scenario.ts';
+import type { MarketFlags } from './market-scenario.ts';
+
+const rowOf = (name: string, { saved, sampled, convicted, advantage }: Cheat): string[] =>
+  [name, percent(saved), percent(sampled), percent(convicted), `${advantage > 0 ? '+' : ''}${percent(advantage)}`];
+
+function linesOf(parameters: MarketParameters, figures: Deterrence, refusal: string | undefined): string[] {
+  const { audited, panelFails, draws, loss, skipping, shortcut, auditRateBpsMin, stakeBpsMin } = figures;
+  const limits = `It stays one down to auditRateBps ${auditRateBpsMin}, or down to stakeBps ${stakeBpsMin}.`;
+  return [
+    ...tableLines([
+      ['leases that are audited (p)', percent(audited)],
+      ['panels without an honest auditor (q)', percent(panelFails)],
+      ['draws that withheld secrets give a cheater', draws],
+      ['loss of a convicted worker, less the bounty (R + S)', `${Number(loss.toPrecision(4))} times the pay`],
+    ]),
+    '',
+    ...tableLines([
+      ['cheat', 'pay saved (g)', 'sampled (d)', 'convicted', 'gain over honest work'],
+      rowOf(`skip ${skipping.falseSegments} of ${parameters.segments} segments`, skipping),
+      rowOf('one false segment, then a state that needs no work', shortcut),
+    ]),
+    '',
+    refusal === undefined ? `Cheating is a loss. ${limits}` : `${capitalized(refusal)}.`,
+  ];
+}
+
+export async function deterrence(scenario: string, flags: MarketFlags, surroundings: Surroundings): Promise<number> {
+  const { parameters } = await loadMarket(scenario, flags, surroundings);
+  const [figures, refusal] = [deterrenceOf(parameters), deterrenceRefusal(parameters)];
+  const exitCode = figures.deters ? exitCodes.pass : exitCodes.fail;
+  const shown = { json: { ...figures, refusal: refusal ?? null }, lines: linesOf(parameters, figures, refusal), exitCode };
+  return show(() => shown, flags.json === true, surroundings.terminal);
+}

@@ -1,0 +1,90 @@
+/** The files of `orrery vm`. Their first bytes tell their kind; their names do not. */
+import { createHash } from 'node:crypto';
+import { closeSync, existsSync, openSync, readSync, statSync } from 'node:fs';
+import { orRefuse } from '../../../../platform/refused.ts';
+import { replaceFile as replaceWholeFile } from '../../../../platform/whole-file.ts';
+import { assemble } from '../../../../protocols/market/vm/assembler.ts';
+import type { Place } from '../../../../protocols/market/vm/assembler.ts';
+import { bytecodeVersion, decodeProgram, isBytecode } from '../../../../protocols/market/vm/bytecode.ts';
+import type { Program } from '../../../../protocols/market/vm/bytecode.ts';
+import { decodeCheckpoint, isCheckpointFile } from '../../../../protocols/market/vm/checkpoint-file.ts';
+import type { Checkpoint } from '../../../../protocols/market/vm/checkpoint-file.ts';
+import { isTensorFile } from '../../../../protocols/market/vm/tensor-bytes.ts';
+import { decodeText } from '../../../../scenario/load.ts';
+import { CommandRefused } from '../../../../terminal/command-refused.ts';
+
+/** About twice the largest checkpoint. */
+const fileBytesMax = 32 * 1_048_576;
+
+export const digestOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
+
+/** Reads in pieces, because a pipe has no size. */
+function readUpTo(file: string, bytesMax: number): Uint8Array {
+  return orRefuse('read', file, () => {
+    const opened = openSync(file, 'r');
+    try {
+      const bytes = new Uint8Array(bytesMax);
+      let length = 0;
+      for (let read = -1; read !== 0 && length < bytesMax; length += read) read = readSync(opened, bytes, length, bytesMax - length, null);
+      return bytes.slice(0, length);
+    } finally {
+      closeSync(opened);
+    }
+  });
+}
+
+export function readBytes(file: string): Uint8Array {
+  const bytes = readUpTo(file, fileBytesMax + 1);
+  if (bytes.length > fileBytesMax) throw new CommandRefused(`${file} is larger than ${fileBytesMax} bytes: name a program or tensors`);
+  return bytes;
+}
+
+export function textOf(file: string, bytes: Uint8Array): string {
+  const decoded = decodeText(bytes);
+  if (decoded.kind === 'text') return decoded.text;
+  const { line, column } = decoded.at;
+  throw new CommandRefused(`${file}${line === undefined ? '' : `:${line}:${column}`}: ${decoded.message}`);
+}
+
+export interface Loaded {
+  readonly code: Uint8Array;
+  readonly program: Program;
+  /** Of the instructions, if the file is source text. */
+  readonly places?: readonly Place[];
+  readonly checkpoint?: Checkpoint;
+}
+
+function programOf(file: string, code: Uint8Array): Program {
+  const program = decodeProgram(code);
+  if ('trap' in program) throw new CommandRefused(`${file} is refused as bytecode: ${program.message}; assemble its source again`);
+  return program;
+}
+
+export function loadProgram(file: string): Loaded {
+  const bytes = readBytes(file);
+  if (isBytecode(bytes)) return { code: bytes, program: programOf(file, bytes) };
+  if (isTensorFile(bytes)) throw new CommandRefused(`${file} holds tensors, not a program: pass it as --input @${file}`);
+  if (isCheckpointFile(bytes)) {
+    const checkpoint = decodeCheckpoint(bytes);
+    if (checkpoint !== undefined) return { code: checkpoint.code, program: programOf(file, checkpoint.code), checkpoint };
+    throw new CommandRefused(`${file} is a damaged checkpoint, or not of version ${bytecodeVersion}: run its program from the start`);
+  }
+  const assembly = assemble(textOf(file, bytes));
+  if ('code' in assembly) return { ...assembly, program: programOf(file, assembly.code) };
+  throw new CommandRefused(assembly.problems.map(({ line, column, message }) => `${file}:${line}:${column}: ${message}`).join('\n'));
+}
+
+const kinds = { bytecode: isBytecode, checkpoint: isCheckpointFile, tensors: isTensorFile };
+
+/** Only a file of the same kind is replaced, so a slip cannot destroy a source. */
+export function checkReplaceable(kind: keyof typeof kinds, file: string): void {
+  if (!existsSync(file)) return;
+  const stats = orRefuse('write', file, () => statSync(file));
+  if (stats.isFile() && (stats.size === 0 || kinds[kind](readUpTo(file, 4)))) return;
+  throw new CommandRefused(`${file} exists, and holds no ${kind}: name another file`);
+}
+
+export function replaceFile(kind: keyof typeof kinds, file: string, bytes: Uint8Array): void {
+  checkReplaceable(kind, file);
+  replaceWholeFile(file, bytes);
+}

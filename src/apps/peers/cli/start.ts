@@ -1,0 +1,49 @@
+/** `orrery peer start`: runs a peer until the user interrupts, which is its normal end. */
+import { printable, printableJson } from '../../../kernel/plain-words.ts';
+import { peerFolder } from '../folder.ts';
+import { OperationRefused } from '../refused.ts';
+import { servePeer } from '../serve-peer.ts';
+import type { ServedPeer } from '../serve-peer.ts';
+import type { NodeStatus, ProxyState } from '../views.ts';
+import { pageFiles } from '../../../explorer/page-files.ts';
+import { interruption } from '../../../terminal/interruption.ts';
+import type { Terminal } from '../../../terminal/terminal.ts';
+import type { StartFlags } from './commands.ts';
+import { dataWords, reporting } from './operate.ts';
+
+const journalBytesMax = 64 * 1_024 * 1_024;
+
+export function startPeer({ data, journal, proxy, ...flags }: StartFlags, terminal: Terminal): Promise<ServedPeer> {
+  if (proxy?.includes('@') === true) {
+    const advice = 'leave them out here, and then give the whole address to "orrery peer proxy set -" on standard input';
+    throw new OperationRefused('invalid', `--proxy holds credentials, which other users could read while the peer runs: ${advice}`);
+  }
+  return servePeer({
+    ...flags,
+    ...(proxy === undefined ? {} : { proxy: proxy === 'off' ? null : proxy }),
+    journalBytesMax: journal === true ? journalBytesMax : 0,
+    folder: peerFolder(data, terminal.environment),
+    pageFiles: () => pageFiles('peer'),
+    log: (line) => terminal.words(printable(line)),
+  });
+}
+
+export function start(flags: StartFlags, terminal: Terminal): Promise<number> {
+  return reporting(flags, terminal, async () => {
+    const peer = await startPeer(flags, terminal);
+    try {
+      const { invitation, fingerprint } = await peer.call<NodeStatus>('node.status');
+      const { url } = await peer.call<ProxyState>('proxy.get');
+      terminal.words(`The peer in ${peerFolder(flags.data, terminal.environment)} is running; press Ctrl-C to stop.`);
+      terminal.words(`Fingerprint: ${fingerprint}`);
+      if (url !== null) terminal.words(`Proxy: ${url}`);
+      // The token in the address must not reach a log file.
+      terminal.words(`Page: ${terminal.screen === undefined ? `"orrery peer page${dataWords(flags)}" prints its address` : peer.page}`);
+      const api = new URL(peer.page).origin;
+      terminal.result(flags.json === true ? printableJson({ invitation, fingerprint, api }) : `invitation=${invitation}`);
+      await Promise.race([interruption(terminal.interrupted), peer.failure]);
+    } finally {
+      await peer.close();
+    }
+  });
+}

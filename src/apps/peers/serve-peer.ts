@@ -1,0 +1,108 @@
+/** Starts a live peer from its folder, with its HTTP API and its page. */
+import { randomBytes } from 'node:crypto';
+import { InvalidProxy, parseProxy } from '../../live/node/proxy/proxy.ts';
+import type { Proxy } from '../../live/node/proxy/proxy.ts';
+import { openNodeFolder } from '../../live/node/storage/open-node-folder.ts';
+import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
+import type { HttpSettings } from '../../platform/http/limits.ts';
+import { listenWords } from '../../platform/system-words.ts';
+import { serveApi } from './api-server.ts';
+import type { ApiOptions } from './api-server.ts';
+import { Changes } from './changes.ts';
+import { pageAddress } from './client.ts';
+import type { PeerClient } from './client.ts';
+import { readSettings, removeControl, settingsFile, writeControl, writeSettings } from './folder.ts';
+import type { Listen } from './folder.ts';
+import { Lives } from './lives.ts';
+import { Operator } from './operator.ts';
+import { operations } from './operations.ts';
+import { OperationRefused } from './refused.ts';
+
+/** `listen` and `proxy` are stored, and hold for later starts. */
+export interface PeerOptions extends Pick<ApiOptions, 'pageFiles'> {
+  readonly folder: string;
+  readonly listen?: Listen;
+  readonly proxy?: string | null;
+  /** The address in the invitation. */
+  readonly announce?: string;
+  readonly controlPort?: number;
+  readonly httpLimits?: HttpSettings;
+  readonly journalBytesMax: number;
+  readonly log: (line: string) => void;
+}
+
+export interface ServedPeer extends PeerClient {
+  /** Rejects if the peer cannot go on. */
+  readonly failure: Promise<never>;
+  readonly close: () => Promise<void>;
+}
+
+const refuseListening = ({ host, port }: Listen, flag: string) => (error: NodeJS.ErrnoException): never => {
+  const words = listenWords[error.code ?? ''];
+  if (words === undefined) throw error;
+  throw new OperationRefused('invalid', `cannot listen on port ${port} of ${host}: ${words}; choose another with ${flag}`);
+};
+
+const refusalOf = (error: unknown): unknown =>
+  (error instanceof NodeFolderRefused ? new OperationRefused('invalid', error.message) : error);
+
+function proxyOf(url: string | null, source: string): Proxy | undefined {
+  try {
+    return url === null ? undefined : parseProxy(url);
+  } catch (error) {
+    throw error instanceof InvalidProxy ? new OperationRefused('invalid', `${source}: ${error.message}`) : error;
+  }
+}
+
+/** Throws `OperationRefused` and `FolderRefused` for causes that the owner can fix, and then leaves nothing open. */
+export async function servePeer(options: PeerOptions): Promise<ServedPeer> {
+  const closers: (() => unknown)[] = [];
+  const close = async (): Promise<void> => {
+    for (const closer of closers.splice(0).toReversed()) await closer();
+  };
+  try {
+    return { ...(await open(options, (closer) => void closers.push(closer))), close };
+  } catch (error) {
+    await close();
+    throw refusalOf(error);
+  }
+}
+
+async function open(options: PeerOptions, atClose: (closer: () => unknown) => void): Promise<Omit<ServedPeer, 'close'>> {
+  const { folder: path, controlPort = 0, journalBytesMax, announce, pageFiles, log } = options;
+  const folder = openNodeFolder(path);
+  atClose(() => folder.close());
+  removeControl(path);
+  const stored = readSettings(path);
+  const { proxy: url = stored?.proxy ?? null } = options;
+  const proxy = proxyOf(url, options.proxy === undefined ? settingsFile(path) : '--proxy');
+  const wanted = options.listen ?? stored?.listen ?? { host: '0.0.0.0', port: 0 };
+  const changes = new Changes();
+  const { promise: failure, reject } = Promise.withResolvers<never>();
+  failure.catch(() => {}); // The caller may begin to wait only later.
+  const failed = (error: unknown): void => reject(refusalOf(error));
+  const lives = new Lives({
+    folder, listen: wanted, announce, proxy, journalBytesMax, log, failed, wrote: (entry) => changes.wrote(entry),
+  });
+  atClose(() => lives.close());
+  const listen = await lives.listening().catch(refuseListening(wanted, '--listen'));
+  writeSettings(path, { proxy: url, listen });
+  const { call } = new Operator({
+    lives, changes,
+    setProxy: (next) => {
+      const parsed = proxyOf(next, 'url');
+      writeSettings(path, { proxy: next, listen });
+      return lives.setProxy(parsed);
+    },
+  });
+  await Promise.race([failure, call('node.status')]);
+  const token = randomBytes(32).toString('hex');
+  const { port, close } = await serveApi({
+    port: controlPort, token, operations, call, pageFiles, gating: { settings: options.httpLimits, log },
+    failed: (error) => log(`internal error: ${(error as Error).stack}`),
+  }).catch(refuseListening({ host: '127.0.0.1', port: controlPort }, '--control-port'));
+  atClose(close);
+  writeControl(path, { port, token });
+  atClose(() => removeControl(path));
+  return { call, failure, page: pageAddress({ port, token }) };
+}

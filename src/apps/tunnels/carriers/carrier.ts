@@ -1,0 +1,176 @@
+/**
+ * What all carriers share: addresses, options, limits and failures. A carrier is an ordered, reliable byte pipe with back-pressure.
+ * `dial` (dial.ts) and `listen` (listen.ts) make its two ends.
+ */
+import type { Duplex } from 'node:stream';
+import type { Rate } from '../../../kernel/token-bucket.ts';
+
+export const carrierNames = ['http1', 'h2', 'websocket', 'sse', 'dns', 'h3'] as const;
+export type CarrierName = (typeof carrierNames)[number];
+
+export const ticketPlaces = ['cookie', 'query', 'body'] as const;
+/** `header` is the `BN-Ticket` of HTX 1.2, and takes only that profile's tickets. */
+export type TicketPlace = (typeof ticketPlaces)[number] | 'header';
+export const ticketBytesMax = 256;
+
+export const looks = ['node', 'chrome', 'firefox'] as const;
+export type Look = (typeof looks)[number];
+
+/** A certificate chain and its private key, in PEM. */
+export interface Certificate {
+  readonly cert: string;
+  readonly key: string;
+}
+
+/** One request, response chunk, event or WebSocket message: `bytes` of data and padding, sent after `delayMs`. */
+export interface Emission {
+  readonly delayMs: number;
+  readonly bytes: number;
+  /** The plan is dropped, and the shaper asked again, if data is written before its time. */
+  readonly yieldsToData?: true;
+}
+
+/** Decides the sizes and times of what one end of one pipe sends. */
+export interface Shaper {
+  /** A cookie pads the head of a WebSocket's opening request to this size, unless it is larger already. */
+  readonly openingBytes?: number | undefined;
+  /**
+   * Plans the next emission, or none. The pipe asks at its start, after each emission and, while nothing is planned, whenever it
+   * has written or received something. It keeps to a plan: when the time comes, it takes the data that waits and pads the rest.
+   */
+  next(waitingBytes: number, nowMs: number): Emission | undefined;
+  /** The other end's emission of `bytes` has arrived whole. */
+  received?(bytes: number, nowMs: number): void;
+}
+
+export interface DialOptions {
+  readonly ticket: Uint8Array;
+  /** By default a cookie. `websocket` has no body; `dns` ignores the place. */
+  readonly ticketPlace?: TicketPlace | undefined;
+  /** The certificate to trust, in PEM: the server's own or its authority's. Without it, the usual authorities are trusted. */
+  readonly trust?: string | undefined;
+  readonly looksLike?: Look | undefined;
+  readonly shaper?: Shaper | undefined;
+  /** Aborts the dial. It has no effect on the pipe once that is open. */
+  readonly signal?: AbortSignal | undefined;
+  readonly limits?: Partial<CarrierLimits> | undefined;
+}
+
+export interface ListenOptions {
+  /** Every carrier but `dns` needs one. */
+  readonly certificate?: Certificate | undefined;
+  /** Judges a ticket. The result is what takes the pipe, or `undefined` to refuse. */
+  readonly admit: (ticket: Uint8Array, remoteAddress: string) => Promise<Admission | undefined>;
+  readonly refused?: ((reason: Refusal) => void) | undefined;
+  /** The folder of the site that visitors see. Without it they see one small page. */
+  readonly decoyFolder?: string | undefined;
+  /** Makes the shaper of each pipe. */
+  readonly shaper?: ((ticket: Uint8Array) => Shaper | undefined) | undefined;
+  readonly limits?: Partial<CarrierLimits> | undefined;
+}
+
+/** Called exactly once, even if the client has left meanwhile; the pipe then closes at once. */
+export type Admission = (pipe: Duplex) => void;
+
+export interface Listener {
+  /** The address with the port that was bound. */
+  readonly address: string;
+  /** Destroys all pipes and connections. */
+  close(): Promise<void>;
+}
+
+export type Refusal =
+  | 'no-ticket' | 'bad-ticket' | 'unknown-session' | 'malformed' | 'too-large' | 'too-slow' | 'idle'
+  | 'too-many-attempts' | 'too-many-sessions' | 'too-many-connections';
+
+export interface CarrierLimits {
+  /** Open pipes and tickets being judged. A network is a /24 or a /56; loopback has no limits of its own. */
+  readonly sessionsMax: number;
+  readonly sessionsOfNetworkMax: number;
+  readonly attemptsOfNetwork: Rate;
+  readonly connectionsMax: number;
+  readonly connectionsOfNetworkMax: number;
+  /** Time for a dial, and for a new connection to send the head of its first request. */
+  readonly openMs: number;
+  /** A pipe fails, and a visitor's connection is closed, after so long a silence. */
+  readonly idleMs: number;
+}
+
+export const defaultCarrierLimits: CarrierLimits = {
+  sessionsMax: 256,
+  sessionsOfNetworkMax: 32,
+  attemptsOfNetwork: { perSecond: 5, burst: 50 },
+  connectionsMax: 1_024,
+  connectionsOfNetworkMax: 128,
+  openMs: 10_000,
+  idleMs: 60_000,
+};
+
+/** Options with every limit filled in. */
+export type Limited<Options> = Omit<Options, 'limits'> & { readonly limits: CarrierLimits };
+
+/** What one carrier's client gets. `signal` aborts when the dial has failed for any reason, and must release its sockets. */
+export type Dialing = Limited<DialOptions> & { readonly signal: AbortSignal };
+
+export type FailureReason =
+  | 'bad-options' | 'unreachable' | 'wrong-certificate' | 'captive-portal' | 'refused' | 'timed-out' | 'aborted'
+  | 'lost' | 'idle' | 'malformed';
+
+/** What `dial` and `listen` reject with, and what a pipe is destroyed with. */
+export class CarrierFailure extends Error {
+  readonly reason: FailureReason;
+
+  constructor(reason: FailureReason, message: string) {
+    super(message);
+    this.name = 'CarrierFailure';
+    this.reason = reason;
+  }
+}
+
+export const portalAdvice = 'A captive portal may be in the way: sign in to the network with a browser.';
+
+export interface CarrierAddress {
+  readonly carrier: CarrierName;
+  /** Without the brackets of IPv6. */
+  readonly host: string;
+  readonly port: number;
+  /** With its first slash. That of `dns` names the zone. */
+  readonly path: string;
+}
+
+const zonePath = /^\/(?=.{1,100}$)[a-z\d-]{1,63}(?:\.[a-z\d-]{1,63})*$/u;
+
+/** Reads `h2://host:port/path` or `dns://resolver:port/zone`; throws a `CarrierFailure` that says what is wrong. */
+export function parseAddress(text: string): CarrierAddress {
+  const wrong = (advice: string): CarrierFailure => new CarrierFailure('bad-options', `"${text}" is not a carrier's address: ${advice}.`);
+  if (!URL.canParse(text)) throw wrong('write it like h2://example.org:443/feed');
+  const url = new URL(text);
+  const carrier = carrierNames.find((name) => `${name}:` === url.protocol);
+  if (carrier === undefined) throw wrong(`begin it with one of ${carrierNames.map((name) => `${name}://`).join(', ')}`);
+  if (url.hostname === '' || url.username + url.password + url.search + url.hash !== '') throw wrong('give only a host, a port and a path');
+  const path = carrier === 'dns' ? url.pathname.toLowerCase() : url.pathname || '/';
+  if (carrier === 'dns' && !zonePath.test(path)) throw wrong('end it with a zone of at most 100 characters, like /t.example.org');
+  const usualPort = carrier === 'dns' ? 53 : 443;
+  return { carrier, host: url.hostname.replace(/^\[|\]$/gu, ''), port: url.port === '' ? usualPort : Number(url.port), path };
+}
+
+export const authorityOf = ({ host, port }: CarrierAddress): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
+
+export const formatAddress = (address: CarrierAddress): string => `${address.carrier}://${authorityOf(address)}${address.path}`;
+
+/** Throws if the carrier cannot do what the options ask for. */
+export function checkDialOptions({ carrier }: CarrierAddress, options: Partial<DialOptions>): void {
+  const { looksLike = 'node', ticketPlace, ticket } = options;
+  if (ticket !== undefined && (ticket.length === 0 || ticket.length > ticketBytesMax)) {
+    throw new CarrierFailure('bad-options', `A ticket has 1 to ${ticketBytesMax} bytes, not ${ticket.length}.`);
+  }
+  if (looksLike !== 'node' && !['http1', 'h2', 'sse'].includes(carrier)) {
+    throw new CarrierFailure('bad-options', `The carrier ${carrier} cannot look like ${looksLike}. Use http1, h2 or sse for that.`);
+  }
+  if (ticketPlace === 'header' && ticket !== undefined && ticket.length !== 120) {
+    throw new CarrierFailure('bad-options', `The header BN-Ticket takes the 120 bytes of a ticket of HTX 1.2, not ${ticket.length}.`);
+  }
+  if (carrier === 'websocket' && ticketPlace === 'body') {
+    throw new CarrierFailure('bad-options', 'A WebSocket handshake has no body. Put the ticket into the cookie or the query.');
+  }
+}

@@ -1,0 +1,79 @@
+/** What a rule of `orrery lint-transport` is given, and what it finds. */
+import type { ClientHello } from '../capture/hello.ts';
+import type { ProfileName } from '../../../protocols/tunnels/htx/profiles.ts';
+import type { KeyPath } from '../../../scenario/problems.ts';
+import type { CarrierAddress, Look } from '../carriers/carrier.ts';
+import type { TunnelConfiguration } from '../configuration.ts';
+import type { Shaping } from '../disguise/shaping.ts';
+import type { Traffic } from './traffic.ts';
+
+export interface LintedRoute {
+  /** Its place in the list `routes`. */
+  readonly index: number;
+  readonly name: string;
+  readonly address: CarrierAddress;
+  readonly shaping: Shaping;
+  /** A server does not know what its clients claim. */
+  readonly looksLike: Look | undefined;
+}
+
+export interface Subject {
+  readonly configuration: TunnelConfiguration;
+  readonly routes: readonly LintedRoute[];
+  readonly traffic: Traffic | undefined;
+  /** Hellos of the clients that the origin usually has. */
+  readonly references: readonly ClientHello[];
+  /** The day on which the rules are applied, as 2027-01-01. */
+  readonly date: string;
+}
+
+/** The strongest first: a rule has the strongest outcome of its findings. */
+export const outcomes = ['fail', 'not observable', 'pass', 'not applicable'] as const;
+export type Outcome = (typeof outcomes)[number];
+
+/** A key of the configuration, or the number of a packet. */
+export type Place = KeyPath | number;
+
+export interface Finding {
+  readonly outcome: Outcome;
+  readonly evidence: string;
+  readonly place?: Place | undefined;
+  readonly advice?: string;
+}
+
+/** The published texts. The profile with eight frame types is an implementation of 1.1, and is held to that text. */
+export type Text = '1.1' | '1.2';
+export const textOf = (profile: ProfileName): Text => (profile === '1.2' ? '1.2' : '1.1');
+
+export interface Rule {
+  readonly id: string;
+  /** The section of each text that has the rule. */
+  readonly sections: Readonly<Partial<Record<Text, string>>>;
+  readonly demands: string;
+  readonly check: (subject: Subject) => readonly Finding[];
+}
+
+export const pass = (evidence: string, place?: Place): Finding => ({ outcome: 'pass', evidence, place });
+export const fail = (evidence: string, advice: string, place?: Place): Finding => ({ outcome: 'fail', evidence, advice, place });
+export const unobserved = (evidence: string): Finding => ({ outcome: 'not observable', evidence });
+export const inapplicable = (evidence: string): Finding => ({ outcome: 'not applicable', evidence });
+
+export const strongest = (findings: readonly Finding[]): Finding | undefined =>
+  findings.toSorted((a, b) => outcomes.indexOf(a.outcome) - outcomes.indexOf(b.outcome))[0];
+
+/** The advice for a rule that no configuration meets. */
+export const noRemedy = 'no setting changes this; accept it with --except';
+
+export const keyOf = ({ index }: LintedRoute, key: string): KeyPath => ['routes', index, key];
+
+/** A check that judges each route. */
+export function eachRoute(check: (route: LintedRoute, subject: Subject) => Finding): Rule['check'] {
+  return (subject) => subject.routes.map((route) => {
+    const finding = check(route, subject);
+    return { ...finding, evidence: `route ${route.name}: ${finding.evidence}` };
+  });
+}
+
+/** The finding for a route of which the capture, if there is one, lacks `what`. */
+export const unseen = ({ traffic }: Subject, what: string): Finding =>
+  unobserved(traffic === undefined ? 'needs a capture' : `the capture has no ${what}`);

@@ -1,0 +1,128 @@
+/** One event in full: its input, the commands of its step, and the node's state before and after. */
+import type { ActorState } from '../host/actor.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
+import type { InputEvent } from '../kernel/contract.ts';
+import { parseNodeId } from '../kernel/ids.ts';
+import { jsonOf } from '../platform/json-value.ts';
+import type { EventReader, StoredEvent } from '../run/folder/event-reader.ts';
+import { FolderRefused } from '../platform/refused.ts';
+import { readFrameIdentity } from '../host/frames.ts';
+import { sentBy } from '../analysis/time-travel/frame-of-event.ts';
+import type { SentMessage } from '../analysis/time-travel/frame-of-event.ts';
+import { activeStates, shownState } from '../analysis/time-travel/node-states.ts';
+import { keyFieldsOf, inputWords } from '../analysis/explain/step-words.ts';
+import type { EventDetail, NodeState } from './api.ts';
+import type { ShownRun } from './shown-run.ts';
+
+type Json = NodeState['snapshot'];
+
+const toJson = (value: Value): Json => jsonOf(value) as Json;
+
+export async function detailOf(opened: ShownRun, event: StoredEvent): Promise<EventDetail> {
+  const { sequence, at, node, kind, origin, cause } = event;
+  const place = cause === null ? undefined : opened.events.placeOf(cause);
+  const common = {
+    event: sequence, atUs: at, node, kind,
+    role: parseNodeId(node)?.role ?? '',
+    source: origin,
+    cause: place === undefined ? null : cause,
+    from: (origin === 'message' || origin === 'lost') && place !== undefined ? opened.events.at(place).node : null,
+  };
+  return origin === 'lost' ? lostDetail(opened, event, common) : inputDetail(opened, event, common);
+}
+
+type Common = Pick<EventDetail, 'event' | 'atUs' | 'node' | 'role' | 'kind' | 'source' | 'from' | 'cause'>;
+
+async function inputDetail(opened: ShownRun, event: StoredEvent, common: Common): Promise<EventDetail> {
+  const input = opened.records.input(event.sequence);
+  const base = { ...common, wallUs: input.at, input: toJson(input.event), fate: null };
+  try {
+    const { registry } = await opened.scenario();
+    const step = await (await opened.states()).at(event);
+    return {
+      ...base,
+      words: inputWords(input.event, keyFieldsOf(registry)),
+      commands: step.commands.map((command) => toJson(command as unknown as Value)),
+      arrivals: arrivalsOf(opened.events, event, step.commands as unknown as readonly Value[]),
+      before: stateOf(step.before),
+      after: stateOf(step.after),
+      stateRefusal: step.thrown === '' ? null : `The step threw: ${step.thrown}`,
+    };
+  } catch (error) {
+    if (!(error instanceof FolderRefused)) throw error;
+    return { ...base, ...withoutRoles(opened, event, input.event), stateRefusal: error.message };
+  }
+}
+
+/** The parts that the trace alone contains, for runs whose roles or data are not available. */
+function withoutRoles({ records, events }: ShownRun, event: StoredEvent, given: InputEvent) {
+  const commands = [...records.afterInput(event.sequence)]
+    .filter(({ kind, node }) => kind === 'commands' && node === event.node)
+    .map(({ value }) => commandOf(value));
+  return {
+    words: inputWords(given, new Set()),
+    commands: commands.map(toJson),
+    arrivals: arrivalsOf(events, event, commands),
+    before: null, after: null,
+  };
+}
+
+/** A command in the form that roles use, from its record (simulator/recorder). */
+function commandOf(value: Value): Value {
+  if (!Array.isArray(value)) return value;
+  const [type = null, first = null, second = null, third = null, fourth = null] = value as readonly Value[];
+  if (type === 'send') return { type, to: first, message: second, ...(third === null ? {} : { session: third }) };
+  return { type, id: first, generation: second, delayUs: third, event: fourth };
+}
+
+function stateOf(state: ActorState | undefined): NodeState | null {
+  return state === undefined ? null : { active: activeStates(state), snapshot: toJson(shownState(state)) };
+}
+
+/** Number of events that are searched for the arrivals of a step's messages. */
+const arrivalsWithin = 100_000;
+
+/** For each command the event at which its message arrived or was lost; equal messages are matched in order. */
+function arrivalsOf(events: EventReader, { place, sequence }: StoredEvent, commands: readonly Value[]): (number | null)[] {
+  const arrivals: (number | null)[] = commands.map(() => null);
+  const open = new Map<string, number[]>();
+  for (const [index, command] of commands.entries()) {
+    const { type, to, message } = command as ValueMap;
+    if (type !== 'send') continue;
+    const way = `${String(to)} ${String((message as ValueMap)['kind'])}`;
+    open.set(way, [...(open.get(way) ?? []), index]);
+  }
+  const end = Math.min(events.length, place + arrivalsWithin);
+  for (let next = place + 1; next < end && open.size > 0; next += 1) {
+    const event = events.at(next);
+    if (event.cause !== sequence || (event.origin !== 'message' && event.origin !== 'lost')) continue;
+    const way = `${event.node} ${event.kind}`;
+    const index = open.get(way)?.shift();
+    if (index !== undefined) arrivals[index] = event.sequence;
+    if (open.get(way)?.length === 0) open.delete(way);
+  }
+  return arrivals;
+}
+
+function lostDetail(opened: ShownRun, event: StoredEvent, common: Common): EventDetail {
+  const { value } = opened.records.record(event.sequence);
+  const [fate, identity] = (value as readonly string[]).map(String) as [string, string];
+  const place = common.cause === null ? undefined : opened.events.placeOf(common.cause);
+  const sent = place === undefined ? [] : sentBy(opened.records, opened.events.at(place));
+  const message = sent.find((one) => isNamed(one, identity))?.message;
+  return {
+    ...common, fate,
+    words: `${event.kind} that never arrived: ${fate}`,
+    wallUs: null,
+    input: message === undefined ? null : toJson(message),
+    commands: [], arrivals: [], before: null, after: null, stateRefusal: null,
+  };
+}
+
+/** Whether a frame's identity matches a message in receiver, kind and key. */
+function isNamed({ to, message }: SentMessage, identity: string): boolean {
+  const named = readFrameIdentity(identity);
+  if (named === undefined || named.to !== to || named.kind !== message['kind']) return false;
+  const pairs = named.keys.trim().split(' ').filter((pair) => pair !== '');
+  return pairs.every((pair) => `${pair.slice(0, pair.indexOf('='))}=${String(message[pair.slice(0, pair.indexOf('='))])}` === pair);
+}

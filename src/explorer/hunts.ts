@@ -1,0 +1,136 @@
+/**
+ * Runs one hunt at a time for the page, and lists the earlier hunts of the folder.
+ *
+ * A hunt uses worker processes and the ledger of `orrery hunt`. It is not queued with the jobs, so that a failure can be opened
+ * while the hunt continues.
+ */
+import { availableParallelism } from 'node:os';
+import { join, relative, resolve, sep } from 'node:path';
+import { conductHunt } from '../analysis/hunt/conduct.ts';
+import { memoryOfOneJob } from '../analysis/hunt/job-memory.ts';
+import { planHunt } from '../analysis/hunt/plan.ts';
+import { huntSeeds } from '../analysis/hunt/seeds.ts';
+import { HuntTallier } from '../analysis/hunt/tally.ts';
+import type { HuntPlan } from '../analysis/hunt/work.ts';
+import { Ledger } from '../analysis/results/ledger.ts';
+import { storeHuntFailure } from '../report/hunt/latest-failure.ts';
+import { defaultLedger, huntIdOf, huntSummaryOf, readHunts, storeRecentHunt } from '../report/hunt/recent.ts';
+import type { HuntSummary } from '../report/hunt/summary.ts';
+import type { Hunt, HuntRequest } from './api.ts';
+import type { RunDependencies } from './opened-run.ts';
+import { RequestRefused } from './request-refused.ts';
+import { storedResultsIn } from './stored-results.ts';
+
+/** Seeds that the ledger already has are read without yielding, which blocks the server. */
+const seedsMax = 100_000;
+
+/** Wall time after which a run counts as hung; the default of `orrery hunt`. */
+const runMsMax = 120_000;
+
+interface StartedHunt {
+  readonly plan: HuntPlan;
+  readonly cancellation: AbortController;
+  tallier: HuntTallier;
+  state: Hunt['state'];
+  message: string;
+}
+
+export class Hunts {
+  readonly #root: string;
+  readonly #dependencies: RunDependencies;
+  /** The hunt that is running or has broken down. One that has ended is read from its file. */
+  #current: StartedHunt | undefined;
+  #isClosed = false;
+
+  constructor(root: string, dependencies: RunDependencies) {
+    this.#root = root;
+    this.#dependencies = dependencies;
+  }
+
+  /** The newest first; of repeated hunts only the latest. */
+  list(): Hunt[] {
+    const stored = readHunts(this.#root, storedResultsIn(this.#root).huntFiles).map((summary) => this.#describe(summary));
+    const hunts = this.#current === undefined ? stored : [this.#progressOf(this.#current), ...stored];
+    return [...Map.groupBy(hunts, ({ hunt }) => hunt).values()].map(([latest]) => latest!);
+  }
+
+  get(id: string): Hunt {
+    const current = this.#current === undefined ? undefined : this.#progressOf(this.#current);
+    const found = current?.hunt === id ? current : this.list().find(({ hunt }) => hunt === id);
+    if (found === undefined) throw new RequestRefused(404, `there is no hunt ${id}`);
+    return found;
+  }
+
+  /** Throws `RequestRefused` for an invalid hunt, and while another one is running. */
+  async start({ file, seeds: range = '1..1000', set = [] }: HuntRequest): Promise<Hunt> {
+    const seeds = huntSeeds(range);
+    if (typeof seeds === 'string') throw new RequestRefused(422, `seeds ${range}: ${seeds}`);
+    if (seeds.length > seedsMax) throw new RequestRefused(422, `the page hunts at most ${seedsMax} seeds; use orrery hunt for more`);
+    const { systems, dataFolder } = this.#dependencies;
+    // As for a single run, overrides that arrive over HTTP may not change the command of a program.
+    const planned = await planHunt({ files: [join(this.#root, file)], overrides: set, seeds, systems, dataFolder, isForeign: true });
+    if (planned.kind === 'refused') throw new RequestRefused(422, planned.messages.join('\n'));
+    if (this.#isClosed) throw new RequestRefused(503, 'the server is shutting down');
+    if (this.#current !== undefined && this.#current.state !== 'refused') {
+      throw new RequestRefused(409, 'a hunt is already running; stop it, or wait until it ends');
+    }
+    const { plan } = planned;
+    const hunt: StartedHunt = { plan, cancellation: new AbortController(), tallier: new HuntTallier([]), state: 'running', message: '' };
+    this.#current = hunt;
+    this.#run(hunt).catch((error: unknown) => {
+      hunt.state = 'refused';
+      hunt.message = error instanceof Error ? error.message : String(error);
+    });
+    return this.#progressOf(hunt);
+  }
+
+  /** Interrupts a running hunt, which keeps its results so far. */
+  stop(id: string): Hunt {
+    if (this.get(id).state === 'running') {
+      this.#current!.state = 'stopping';
+      this.#current!.cancellation.abort();
+    }
+    return this.get(id);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#current?.cancellation.abort();
+  }
+
+  async #run(hunt: StartedHunt): Promise<void> {
+    const ledger = await Ledger.open(join(this.#root, defaultLedger));
+    try {
+      // One processor is left for the server and the browser.
+      const jobs = Math.max(1, availableParallelism() - 1);
+      const { eachEntry } = await conductHunt(hunt.plan, {
+        ledger, jobs, dataFolder: this.#dependencies.dataFolder, again: false, signal: hunt.cancellation.signal,
+        memoryMebibytes: memoryOfOneJob(jobs), timeMsMax: runMsMax, timeMsBudget: Infinity,
+        onProgress: () => {},
+        onEntry: (entry) => hunt.tallier.add(entry),
+      });
+      // Count again: the repeats at the end may have found a run to be nondeterministic.
+      hunt.tallier = new HuntTallier([]);
+      eachEntry((_, entry) => hunt.tallier.add(entry));
+      storeHuntFailure(this.#root, { plan: hunt.plan, tallies: [hunt.tallier.tally()] });
+      storeRecentHunt(this.#root, summaryOf(hunt));
+      this.#current = undefined;
+    } finally {
+      ledger.close();
+    }
+  }
+
+  #progressOf(hunt: StartedHunt): Hunt {
+    return { ...this.#describe(summaryOf(hunt)), state: hunt.state, message: hunt.message, planned: hunt.plan.seeds.length };
+  }
+
+  #describe(summary: HuntSummary): Hunt {
+    const listed = (file: string): string => relative(this.#root, resolve(this.#root, file)).split(sep).join('/');
+    const scenarios = summary.scenarios.map((scenario) => ({ ...scenario, file: listed(scenario.file) }));
+    return { ...summary, scenarios, hunt: huntIdOf(this.#root, summary), state: 'ended', message: '', planned: null };
+  }
+}
+
+function summaryOf({ plan, tallier, cancellation }: StartedHunt): HuntSummary {
+  return huntSummaryOf({ plan, tallies: [tallier.tally()], interrupted: cancellation.signal.aborted });
+}

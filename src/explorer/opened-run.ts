@@ -1,0 +1,53 @@
+/** Opens the folder of a finished run for viewing: its files stay open, and are read as far as requests need them. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { SystemDefinition } from '../actors/system.ts';
+import { EventReader } from '../run/folder/event-reader.ts';
+import { openRunFolder } from '../run/folder/open.ts';
+import { runFiles } from '../run/folder/place.ts';
+import { FolderRefused } from '../platform/refused.ts';
+import { FileSource } from '../run/folder/trace-files.ts';
+import { sha256Node } from '../platform/sha256.ts';
+import { storedCast } from '../run/stored-cast.ts';
+import { loadAgain } from '../run/stored-scenario.ts';
+import type { StoredScenario } from '../run/stored-scenario.ts';
+import { ShownRun } from './shown-run.ts';
+import type { RunCast } from './shown-run.ts';
+
+/** What is needed besides a run's own folder to continue the run. */
+export interface RunDependencies {
+  readonly systems: readonly SystemDefinition[];
+  /** The search path for data files, separated as in PATH. */
+  readonly dataFolder: string | undefined;
+}
+
+export type OpenedRun = ShownRun<StoredScenario>;
+
+/** The scenario of a run folder and its nodes, each loaded at the first request. */
+export function castIn(path: string, { systems, dataFolder }: RunDependencies): RunCast<StoredScenario> {
+  let loaded: Promise<StoredScenario> | undefined;
+  let cast: ReturnType<RunCast<StoredScenario>['cast']> | undefined;
+  const scenario = (): Promise<StoredScenario> => (loaded ??= loadAgain({ path }, systems, dataFolder));
+  return { systems, scenario, cast: () => (cast ??= scenario().then((stored) => storedCast({ path }, stored))) };
+}
+
+/** Throws `FolderRefused`. */
+export function openStoredRun(folder: string, dependencies: RunDependencies): OpenedRun {
+  const stored = openRunFolder(folder, { sha256: sha256Node, acceptPartial: true });
+  try {
+    const { path, trace, observations, verdict: standing, scenario: scenarioText } = stored;
+    if (trace === null) throw new FolderRefused(`the run in ${folder} has no trace, so it cannot be shown`, folder);
+    const events = new EventReader(new FileSource(eventsPath(path)));
+    return new ShownRun({ standing, scenarioText, trace, observations, events }, castIn(path, dependencies), () => stored.close());
+  } catch (error) {
+    stored.close();
+    throw error;
+  }
+}
+
+function eventsPath(folder: string): string {
+  const path = join(folder, runFiles.events);
+  if (existsSync(path)) return path;
+  const words = `${folder} has no list of its events, as runs of earlier versions and hand-made copies`;
+  throw new FolderRefused(`${words}: run it again, by the last line of its report`, folder);
+}

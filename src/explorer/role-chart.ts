@@ -1,0 +1,10 @@
+/** The statechart of a role in the form that the page draws. */
+import { placesOf } from '../actors/chart/places.ts';
+import { shapeOf } from '../actors/chart/structure.ts';
+import type { RoleDefinition } from '../actors/define.ts';
+import type { Chart } from './api.ts';
+
+export function chartOf({ name, about, machine }: RoleDefinition): Chart {
+  const transitions = placesOf(machine).transitions.map(({ source, event, targets, guard }) => ({ from: source, event, targets, guard }));
+  return { role: name, about, states: shapeOf(machine), transitions };
+}

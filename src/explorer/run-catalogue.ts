@@ -1,0 +1,205 @@
+/**
+ * Finds runs by name: those in the working folder, and folders that the user named.
+ *
+ * A name can never lead to another folder. The most recently viewed runs stay open; one whose folder was
+ * written again meanwhile is opened again.
+ */
+import { existsSync, readFileSync, readdirSync, realpathSync, statSync } from 'node:fs';
+import { dirname, join, relative, resolve, sep } from 'node:path';
+import { livingOwner } from '../live/node/storage/lock.ts';
+import { readBranchFile } from '../run/folder/branch-file.ts';
+import { runFiles } from '../run/folder/place.ts';
+import { livePaths } from '../run/folder/succession.ts';
+import { parseVerdictFile } from '../run/folder/verdict-file.ts';
+import type { VerdictFile } from '../run/folder/verdict-file.ts';
+import type { RunEntry, RunList } from './api.ts';
+import { GrowingRuns, growingEntry } from './growing-runs.ts';
+import { openStoredRun } from './opened-run.ts';
+import type { OpenedRun, RunDependencies } from './opened-run.ts';
+import { RequestRefused } from './request-refused.ts';
+import { entryOf } from './run-summary.ts';
+import type { BranchWords } from './run-summary.ts';
+import { storedResultsIn } from './stored-results.ts';
+
+/** Maximum number of open runs. */
+const openMax = 8;
+
+interface Held {
+  readonly run: OpenedRun;
+  /** Distinguishes the folder from a later one at the same path. */
+  readonly stamp: string;
+}
+
+export class RunCatalogue {
+  readonly #root: string;
+  readonly #dependencies: RunDependencies;
+  /** Folders that the user named, by name. */
+  readonly #named = new Map<string, string>();
+  readonly #held = new Map<string, Held>();
+  readonly #growing: GrowingRuns;
+
+  /** `root` is the folder that contains `runs`. */
+  constructor(root: string, dependencies: RunDependencies) {
+    this.#root = resolve(root, 'runs');
+    this.#dependencies = dependencies;
+    this.#growing = new GrowingRuns(dependencies);
+  }
+
+  /** Gives a run folder a name, by which later requests find it. */
+  nameOf(folder: string): string {
+    const path = existingPath(resolve(folder));
+    const inside = relative(existingPath(this.#root), path);
+    const shown = shortPath(path);
+    // `calm/1` outside `runs` must not hide `runs/calm/1`.
+    const outside = existsSync(join(this.#root, shown)) ? `./${shown}` : shown;
+    const name = (inside.startsWith('..') || inside === '' ? outside : inside).split(sep).join('/');
+    this.#named.set(name, shown);
+    return name;
+  }
+
+  /** The current name of a run that may have been unfinished when it got this name: `calm/1.tmp` becomes `calm/1`. */
+  nameNow(name: string): string {
+    if (!name.endsWith('.tmp') || existsSync(this.folderOf(name))) return name;
+    const place = this.#growing.end(this.folderOf(name));
+    if (place === undefined) {
+      throw new RequestRefused(410, `the run ${name} was aborted, and its folder was removed`);
+    }
+    return this.nameOf(place);
+  }
+
+  /** The unfinished run that will get this folder, or is in it; undefined where there is none. */
+  growingFor(folder: string): RunEntry | undefined {
+    // A live run has a folder of its own, to which the path of its scenario and seed links as soon as it has
+    // ended.
+    const written = [folder, livePaths(folder).newest ?? folder].map((path) => `${path}.tmp`);
+    const path = folder.endsWith('.tmp') || existsSync(folder) ? folder : written.find(existsSync) ?? folder;
+    return path.endsWith('.tmp') && existsSync(path) ? growingEntry(this.nameOf(path), path) : undefined;
+  }
+
+  folderOf(name: string): string {
+    const named = this.#named.get(name);
+    if (named !== undefined) return named;
+    if (isBelowRuns(name)) return join(this.#root, name);
+    throw new RequestRefused(404, `there is no run called ${name}`);
+  }
+
+  /**
+   * Opens a run, or returns the open one; an unfinished run in its current state. Throws `FolderRefused` and
+   * `RequestRefused`.
+   */
+  open(name: string): OpenedRun | Promise<OpenedRun> {
+    const folder = this.folderOf(name);
+    if (folder.endsWith('.tmp') && livingOwner(folder) !== undefined) return this.#growing.open(folder);
+    const held = this.#held.get(name);
+    const stamp = stampOf(folder);
+    if (held !== undefined && held.stamp === stamp) {
+      this.#held.delete(name);
+      this.#held.set(name, held);
+      return held.run;
+    }
+    this.#drop(name);
+    const run = openStoredRun(folder, this.#dependencies);
+    this.#held.set(name, { run, stamp });
+    if (this.#held.size > openMax) this.#drop(this.#held.keys().next().value!);
+    return run;
+  }
+
+  #drop(name: string): void {
+    this.#held.get(name)?.run.close();
+    this.#held.delete(name);
+  }
+
+  /** All folders that may hold a run, by name. */
+  #folders(): [string, string][] {
+    const folders = new Map([...runFoldersIn(this.#root)].map((name) => [name, join(this.#root, name)]));
+    for (const [name, folder] of this.#named) folders.set(name, folder);
+    return [...folders];
+  }
+
+  /** Runs that are being written now. */
+  growing(): RunEntry[] {
+    return this.#folders().flatMap(([name, folder]) => (folder.endsWith('.tmp') ? growingEntry(name, folder) ?? [] : []));
+  }
+
+  /** Unfinished runs, and then the newest finished ones, as far as they can be read. */
+  list(limit: number): RunList {
+    for (const folder of storedResultsIn(dirname(this.#root)).runFolders) {
+      if (dirname(dirname(folder)) !== this.#root) this.nameOf(folder);
+    }
+    const finished = this.#folders()
+      .map(([name, folder]) => ({ name, folder, writtenMs: writtenAt(folder) }))
+      .filter(({ folder, writtenMs }) => writtenMs > 0 && !folder.endsWith('.tmp'));
+    const entries = finished.sort((a, b) => b.writtenMs - a.writtenMs).slice(0, limit).flatMap(({ name, folder }) => {
+      const verdict = verdictIn(folder);
+      return verdict === undefined ? [] : [entryOf(name, verdict, this.branchOf(folder).of)];
+    });
+    return { runs: [...this.growing(), ...entries], ...(finished.length > limit ? { omitted: finished.length - limit } : {}) };
+  }
+
+  /** The original of a branch, as long as no other run has replaced it, and the changes. */
+  branchOf(folder: string): BranchWords {
+    const branch = readBranchFile(folder);
+    if (branch === null) return { of: null, edits: [] };
+    const { of, edits, trace } = branch;
+    const isThere = (this.#named.has(of) || isBelowRuns(of)) && verdictIn(this.folderOf(of))?.trace === trace;
+    return { of: isThere ? of : null, edits };
+  }
+
+  close(): void {
+    for (const name of this.#held.keys()) this.#drop(name);
+    this.#growing.close();
+  }
+}
+
+/** Whether a name is that of a folder two levels below `runs`, so that it cannot lead elsewhere. */
+function isBelowRuns(name: string): boolean {
+  return /^[^/\\]+\/[^/\\]+$/u.test(name) && !name.split('/').some((part) => part.startsWith('.'));
+}
+
+/** The verdict of a run; undefined for a folder without a readable one. */
+function verdictIn(folder: string): VerdictFile | undefined {
+  try {
+    const parsed = parseVerdictFile(readFileSync(join(folder, runFiles.verdict), 'utf8'));
+    return 'verdict' in parsed ? parsed.verdict : undefined;
+  } catch {
+    return undefined; // The folder is gone.
+  }
+}
+
+/** A path relative to the working folder, where it is inside. */
+function shortPath(path: string): string {
+  const short = relative('.', path);
+  return short === '' || short.startsWith('..') ? path : short;
+}
+
+/** The real path of a file, with all links resolved. */
+function existingPath(path: string): string {
+  try {
+    return realpathSync(path);
+  } catch {
+    return path; // Opening the path reports the error.
+  }
+}
+
+function* runFoldersIn(root: string): Generator<string> {
+  const foldersIn = (path: string): string[] => {
+    try {
+      return readdirSync(path, { withFileTypes: true }).filter((entry) => entry.isDirectory()).map(({ name }) => name);
+    } catch {
+      return []; // The folder is gone, or never existed.
+    }
+  };
+  for (const scenario of foldersIn(root)) {
+    for (const run of foldersIn(join(root, scenario))) if (!run.endsWith('.old')) yield `${scenario}/${run}`;
+  }
+}
+
+/** The time when a run was finished, in ms since 1970; 0 where there is no run. */
+function writtenAt(folder: string): number {
+  return statSync(join(folder, runFiles.verdict), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+}
+
+function stampOf(folder: string): string {
+  const found = statSync(join(folder, runFiles.verdict), { throwIfNoEntry: false });
+  return found === undefined ? '' : `${found.ino} ${found.mtimeMs}`;
+}

@@ -1,0 +1,168 @@
+/**
+ * Makes runs for the page: scenarios from their files, and branches of existing runs. Each gets a normal run
+ * folder.
+ */
+import { existsSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { SectionRefused } from '../protocols/define.ts';
+import { roleFilesOf } from '../scenario/role-files.ts';
+import { readDataFiles } from '../scenario/data/data-files.ts';
+import { writeBranchFile } from '../run/folder/branch-file.ts';
+import { defaultPlace, runFiles } from '../run/folder/place.ts';
+import { loadScenario } from '../scenario/load.ts';
+import type { Loaded } from '../scenario/load.ts';
+import type { Registry } from '../scenario/registry.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { ReportWriter, RunOptions, RunResult } from '../run/result.ts';
+import { problemText } from '../scenario/problems.ts';
+import { taskMemory } from '../compute/task-runners.ts';
+import type { StoredScenario } from '../run/stored-scenario.ts';
+import type { TaskCache } from '../compute/task-cache.ts';
+import type { BranchRequest, Job, StartRequest } from './api.ts';
+import { changedText } from './changed-text.ts';
+import type { Report, Work } from './job-board.ts';
+import { observationFeed } from './observation-feed.ts';
+import type { OpenedRun, RunDependencies } from './opened-run.ts';
+import { RequestRefused } from './request-refused.ts';
+import type { RunCatalogue } from './run-catalogue.ts';
+import { foreignCommand } from '../scenario/foreign-command.ts';
+
+/** Executes runs, in any world. */
+export interface RunEngine extends RunDependencies {
+  readonly executeScenario: (scenario: ResolvedScenario, registry: Registry, options: RunOptions) => Promise<RunResult>;
+  readonly writeReport?: ReportWriter;
+  /** The command to paste that starts a scenario again. */
+  readonly runLine: (file: string, scenario: ResolvedScenario, sets: readonly string[]) => string;
+}
+
+export interface Planned {
+  readonly title: Pick<Job, 'scenario' | 'seed' | 'world' | 'branchOf'>;
+  readonly work: Work;
+}
+
+interface ChangedRun {
+  /** The changed scenario. */
+  readonly stored: StoredScenario;
+  /** The changes in words. */
+  readonly edits: readonly string[];
+}
+
+export class RunMaker {
+  readonly #engine: RunEngine;
+  readonly #catalogue: RunCatalogue;
+  /** The folder with scenarios and `runs`. */
+  readonly #root: string;
+  /**
+   * A branch needs the same training as its original up to the first difference, so task results are cached.
+   * `roles` names the role files of the cached tasks.
+   */
+  #memory = { roles: '', tasks: taskMemory() };
+
+  constructor(engine: RunEngine, catalogue: RunCatalogue, root: string) {
+    this.#engine = engine;
+    this.#catalogue = catalogue;
+    this.#root = root;
+  }
+
+  /** Loads a scenario from its file. Throws `RequestRefused` with its errors. */
+  async scenario({ file, seed, set = [], world }: StartRequest): Promise<Planned> {
+    const { systems, dataFolder, runLine } = this.#engine;
+    const path = join(this.#root, file);
+    const loaded = orRefuse(await loadScenario({
+      file: path, overrides: set, systems, ...(seed === undefined ? {} : { seed }), ...(world === undefined ? {} : { world }),
+    }));
+    const { scenario, registry } = loaded;
+    const foreign = await foreignCommand(loaded, { file: path, systems });
+    if (foreign !== undefined) throw new RequestRefused(422, foreign);
+    const data = await readDataFiles(scenario, registry, loaded.place, dataFolder);
+    if (data.kind === 'refused') throw new RequestRefused(422, data.problems.map(problemText).join('\n'));
+    const work: Work = (signal, report) => this.#execute({ file: path, scenario, registry, files: data.files }, signal, report, {
+      ...defaultPlace(this.#root, scenario), replayLine: runLine(file, scenario, set),
+    });
+    return { title: { scenario: scenario.name, seed: scenario.seed, world: scenario.world, branchOf: null }, work };
+  }
+
+  /** A run's scenario with changes. Throws `RequestRefused` where they are not possible. */
+  async #changed(name: string, run: OpenedRun, request: BranchRequest): Promise<ChangedRun> {
+    if (run.standing.verdict === null) throw new RequestRefused(409, `${name} is still running, and can be branched when it has ended`);
+    if (run.standing.world !== 'sim') {
+      const words = `${name} ran live, and a live run cannot be repeated: re-create it in the simulator and branch from that`;
+      throw new RequestRefused(409, `${words} (orrery run FILE --from-journal ${relative('.', this.#catalogue.folderOf(name))})`);
+    }
+    const stored = await run.scenario();
+    const { text, edits } = changedText(run, stored, request);
+    // The text is parsed as its own file will be, so that errors in a change are reported before the run.
+    const { systems } = this.#engine;
+    const { scenario } = orRefuse(await loadScenario({ file: stored.file, text, overrides: [], systems }));
+    return { stored: { ...stored, scenario }, edits };
+  }
+
+  /** Plans a branch of a run. Throws `RequestRefused` where it is not possible. */
+  async branch(name: string, request: BranchRequest): Promise<Planned> {
+    const run = await this.#catalogue.open(name);
+    const { stored, edits } = await run.use(() => this.#changed(name, run, request));
+    const { scenario } = stored;
+    const { trace } = run.standing;
+    const work: Work = async (signal, report) => {
+      // The folder is chosen only now: it does not exist until the branch has run, and another branch may be
+      // queued before this one.
+      const folder = freeFolder(this.#catalogue.folderOf(name));
+      const replayLine = `npx orrery run ${relative('.', join(folder, runFiles.scenario))}`;
+      const end = await this.#execute(stored, signal, report, { folder, replayLine });
+      writeBranchFile(folder, { trace, of: name, edits });
+      return end;
+    };
+    return { title: { scenario: scenario.name, seed: scenario.seed, world: 'sim', branchOf: name }, work };
+  }
+
+  /**
+   * The task cache for runs with the same role files: tasks of other files may have the same names and
+   * compute something else.
+   */
+  #memoryOf(scenario: ResolvedScenario, file: string): TaskCache {
+    const roles = roleFilesOf(scenario, file).toSorted().join('\n');
+    if (this.#memory.roles !== roles) this.#memory = { roles, tasks: taskMemory() };
+    return this.#memory.tasks;
+  }
+
+  async #execute(
+    { file, scenario, registry, files }: StoredScenario,
+    signal: AbortSignal,
+    report: Report,
+    place: Pick<RunOptions, 'folder' | 'latest' | 'newest' | 'replayLine'>,
+  ): ReturnType<Work> {
+    const { executeScenario, writeReport } = this.#engine;
+    const feed = observationFeed(report.id, report.tell);
+    let growing: string | null = null;
+    try {
+      const { verdict, folder } = await executeScenario(scenario, registry, {
+        ...place, scenarioFile: file, files, signal, twice: false, taskMemory: this.#memoryOf(scenario, file),
+        onProgress: ({ virtualUs, events, round, rounds, measures }) => {
+          growing ??= place.folder === undefined ? null : this.#catalogue.nameOf(`${place.folder}.tmp`);
+          report.job({ atUs: virtualUs, events, round, rounds, measures, run: growing });
+        },
+        onObservation: feed.observe,
+        ...(writeReport === undefined ? {} : { writeReport }),
+      });
+      return { run: folder === null ? null : this.#catalogue.nameOf(folder), verdict: verdict.verdict };
+    } catch (error) {
+      if (error instanceof SectionRefused) throw new RequestRefused(422, error.message);
+      throw error;
+    } finally {
+      feed.end();
+    }
+  }
+}
+
+function orRefuse(loaded: Loaded): Extract<Loaded, { kind: 'loaded' }> {
+  if (loaded.kind === 'loaded') return loaded;
+  throw new RequestRefused(422, loaded.problems.map(problemText).join('\n'));
+}
+
+/** `runs/calm/1-branch-2`, the first free name; a branch of a branch gets a folder beside it. */
+function freeFolder(of: string): string {
+  const base = of.replace(/-branch-\d+$/u, '');
+  let number = 1;
+  while (existsSync(`${base}-branch-${number}`)) number += 1;
+  return `${base}-branch-${number}`;
+}

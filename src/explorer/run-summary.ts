@@ -1,0 +1,126 @@
+/**
+ * The summary of a run: its nodes and their lives, its faults as time spans, its findings. It reads only the
+ * heads and tails of files.
+ */
+import { FaultTimes } from '../report/run-tables/fault-times.ts';
+import type { FaultTime } from '../report/run-tables/fault-times.ts';
+import { isMap } from '../report/run-tables/reading.ts';
+import { storedScenarioOf } from '../report/run-tables/stored-scenario.ts';
+import type { StoredScenario } from '../report/run-tables/stored-scenario.ts';
+import { inIdOrder, parseNodeId } from '../kernel/ids.ts';
+import type { NodeId } from '../kernel/ids.ts';
+import { microsPerSecond } from '../kernel/time.ts';
+import type { Micros } from '../kernel/time.ts';
+import type { EventReader } from '../run/folder/event-reader.ts';
+import type { VerdictFile } from '../run/folder/verdict-file.ts';
+import type { FaultBand, RunEntry, RunFinding, RunNode, RunSummary } from './api.ts';
+import { eventUpTo } from './shown-run.ts';
+import type { RunStatus, ShownRun } from './shown-run.ts';
+import { offeredViews } from './system-views.ts';
+
+/** The difference between a branch and its original. */
+export interface BranchWords {
+  readonly of: string | null;
+  readonly edits: readonly string[];
+}
+
+export function entryOf(run: string, standing: RunStatus, branchOf: string | null): RunEntry {
+  const { scenario, seed, world, events, partial, virtualSeconds, verdict } = standing;
+  const endUs = Math.round(virtualSeconds * microsPerSecond);
+  const finding = standing.findings[0]?.property ?? '';
+  const entry = { run, scenario, seed, world, verdict, isPartial: partial === true, events, endUs, branchOf };
+  return finding === '' ? entry : { ...entry, finding };
+}
+
+export function summaryOf(run: string, opened: ShownRun, { of, edits }: BranchWords): RunSummary {
+  const { standing, events, trace: { reader } } = opened;
+  const entry = entryOf(run, standing, of);
+  const scenario = storedScenarioOf(reader.header.scenario);
+  const notes = scenario === undefined ? ['The scenario in its trace is of another version, so faults are not shown.'] : [];
+  if (standing.partial === true) notes.push('The run was cut short, so its trace is incomplete.');
+  const views = offeredViews(opened, scenario);
+  return {
+    ...entry,
+    about: scenario?.about ?? '',
+    messages: standing.messages,
+    nodes: nodesOf(opened, scenario, entry.endUs),
+    kinds: events.tail.kinds,
+    faults: scenario === undefined ? [] : faultsOf(opened, scenario, entry.endUs),
+    findings: standing.findings.map((finding) => findingOf(events, finding)),
+    edits,
+    notes: [...notes, ...standing.notes ?? []],
+    replay: standing.replay,
+    ...(views.length === 0 ? {} : { views }),
+  };
+}
+
+function findingOf(events: EventReader, { at, event, facts = [], ...finding }: VerdictFile['findings'][number]): RunFinding {
+  return {
+    ...finding, atUs: at,
+    event: eventUpTo(events, event),
+    facts: facts.map(({ sequence, at: atUs, node, words }) => ({ event: eventUpTo(events, sequence), atUs, node, words })),
+  };
+}
+
+function nodesOf({ nodes, events }: ShownRun, scenario: StoredScenario | undefined, endUs: Micros): RunNode[] {
+  const behaviours = new Map((scenario?.wrap ?? []).flatMap(({ as, nodes: ids }) => ids.map((id) => [id, as])));
+  const starts = Map.groupBy(events.tail.starts, ({ node }) => node);
+  const ends = Map.groupBy(events.tail.ends, ({ node }) => node);
+  return nodes.map((id) => ({
+    id,
+    role: parseNodeId(id)?.role ?? '',
+    lie: behaviours.get(id) ?? null,
+    lives: livesOf((starts.get(id) ?? []).map(({ at }) => at), ends.get(id) ?? [], endUs),
+  }));
+}
+
+const endWords: Readonly<Record<string, RunNode['lives'][number]['end']>> = { leave: 'finished', powerOff: 'power lost' };
+
+/** Matches each start with the first end after it. */
+function livesOf(starts: readonly Micros[], ends: EventReader['tail']['ends'], endUs: Micros): RunNode['lives'] {
+  let next = 0;
+  return starts.map((startUs) => {
+    while (next < ends.length && ends[next]!.at < startUs) next += 1;
+    const end = ends[next];
+    if (end === undefined) return { startUs, endUs: Math.max(startUs, endUs), end: 'lives' };
+    next += 1;
+    return { startUs, endUs: end.at, end: endWords[end.how] ?? 'killed' };
+  });
+}
+
+/**
+ * Maximum number of observations that are read to find the triggers of faults; fewer for an unfinished run,
+ * which is read often.
+ */
+const recordsMax = { ended: 1_000_000, unended: 10_000 };
+
+function faultsOf({ observations, events, standing }: ShownRun, scenario: StoredScenario, endUs: Micros): FaultBand[] {
+  const byzantine = new Set(scenario.wrap.flatMap(({ nodes }) => nodes));
+  const times = new FaultTimes(scenario, endUs, byzantine);
+  for (const { fault, ...hits } of events.tail.hits) times.struck(fault, hits);
+  let left = standing.verdict === null ? recordsMax.unended : recordsMax.ended;
+  if (times.isWaiting && observations !== null) {
+    for (const { at, node, value } of observations.reader.records()) {
+      const [kind, data] = Array.isArray(value) ? value : [];
+      if (typeof kind === 'string' && isMap(data)) times.observation({ at, node, kind, data });
+      if (!times.isWaiting || (left -= 1) === 0) break;
+    }
+  }
+  return times.inOrder().map(bandOf);
+}
+
+function bandOf({ id, words, beginUs, endUs, hits, nodes, fault }: FaultTime): FaultBand {
+  const named = fault === undefined ? [] : namedNodes(fault.effect);
+  return { id, words, beginUs, endUs, hits, nodes: inIdOrder(new Set([...nodes, ...named])) };
+}
+
+/** The nodes that an effect names: of a partition all but its largest side, which counts as the rest of the network. */
+function namedNodes(effect: NonNullable<FaultTime['fault']>['effect']): readonly NodeId[] {
+  const { who, from, to, sides } = effect as { readonly [key in 'who' | 'from' | 'to']?: Named } & { readonly sides?: readonly Named[] };
+  const bySize = (sides ?? []).map(({ nodes = [] }) => nodes).sort((a, b) => b.length - a.length);
+  return [...(who?.nodes ?? []), ...(from?.nodes ?? []), ...(to?.nodes ?? []), ...bySize.slice(1).flat()];
+}
+
+interface Named {
+  readonly nodes?: readonly NodeId[];
+}

@@ -1,0 +1,25 @@
+/** Lists the scenario files that can be started from the page. It runs none of their code. */
+import { lstatSync } from 'node:fs';
+import { dirname, join, relative, sep } from 'node:path';
+import { findScenarios, usualFolders } from '../scenario/find-scenarios.ts';
+import type { ScenarioEntry } from './api.ts';
+import { storedResultsIn } from './stored-results.ts';
+
+/** Every scenario below `root` by its relative path, including the shrunk ones beside runs. Those in `scenarios` come first. */
+export async function scenariosIn(root: string): Promise<ScenarioEntry[]> {
+  const listed = (path: string): string => relative(root, path).split(sep).join('/');
+  const { shrunkFiles } = storedResultsIn(root);
+  const shrunk = new Set(shrunkFiles.map(listed));
+  // The usual folders are searched even if they are symbolic links.
+  const links = usualFolders.map((name) => join(root, name)).filter((path) => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink());
+  const entries = new Map<string, ScenarioEntry>();
+  for (const folder of new Set([root, ...links, ...shrunkFiles.map(dirname)])) {
+    for (const found of await findScenarios(folder)) {
+      const file = listed(join(folder, found.file));
+      entries.set(file, { ...found, file, ...(shrunk.has(file) ? { isShrunk: true } : {}) });
+    }
+  }
+  return [...entries.values()].sort((a, b) => rankOf(a) - rankOf(b));
+}
+
+const rankOf = ({ file, isShrunk }: ScenarioEntry): number => (file.startsWith('scenarios/') ? 0 : isShrunk === true ? 1 : 2);

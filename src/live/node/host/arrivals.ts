@@ -1,0 +1,148 @@
+/**
+ * Receives the frames of a live node: checks them, fetches the blobs that they name, and passes them on.
+ *
+ * A frame that names blobs waits until its sender has sent them, and later frames of the same sender and
+ * protocol wait behind it. Blobs are fetched only for frames that the host would accept, and only when there
+ * is room for them.
+ */
+import type { HostedNode } from '../../../host/node.ts';
+import { decodeMessage, messageEvent } from '../../../host/frames.ts';
+import type { ReceivedFrame } from '../../../host/frames.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { forEachBlobRef } from '../../../kernel/blobs.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import type { Message } from '../../../kernel/contract.ts';
+import { limits } from '../../../kernel/limits.ts';
+import type { ArrivedFrame, Transport } from '../transport/transport.ts';
+import { BlobBudget } from './blob-budget.ts';
+import type { FrameName } from './journal-entry.ts';
+import type { Mailbox } from './mailbox.ts';
+import type { NodeJournal } from './node-journal.ts';
+import type { PendingEvent, PendingMessage } from './pending.ts';
+
+export interface ArrivalsParts {
+  readonly hosted: HostedNode;
+  readonly journal: NodeJournal;
+  readonly hasBlob: (ref: BlobRef) => boolean;
+  readonly transport: () => Transport | undefined;
+  /** Is told the size of each frame from a peer, and of the blobs that are fetched for it. */
+  readonly received?: (bytes: number) => void;
+  readonly mailbox: Pick<Mailbox<PendingMessage>, 'full' | 'put'>;
+}
+
+const never = new AbortController().signal;
+
+export class Arrivals {
+  readonly #parts: ArrivalsParts;
+  /** Messages whose blobs are being fetched. */
+  readonly #underWay = new Set<Value>();
+  readonly #budget = new BlobBudget(limits.blobBytesComingMax);
+
+  constructor(parts: ArrivalsParts) {
+    this.#parts = parts;
+  }
+
+  /** `gone` aborts when the link of the frame has ended; frames of the node to itself have no link. */
+  async take(arrived: ArrivedFrame, gone: AbortSignal = never): Promise<void> {
+    const { hosted } = this.#parts;
+    if (arrived.from !== hosted.id) this.#parts.received?.(arrived.bytes.length);
+    const message = decodeMessage(arrived.bytes);
+    if (message === undefined) return this.#blame({ ...arrived, kind: '' }, 'malformed', gone);
+    const frame = { ...arrived, to: hosted.id, message };
+    this.#underWay.add(message);
+    try {
+      const refusal = hosted.refusalOf(frame) ?? (this.#missingIn(message).length > 0 ? 'missingBlob' : undefined);
+      // No blob is fetched for a stranger: without its session the frame fails to open.
+      const isStranger = refusal === 'missingBlob' && hosted.isSealed(message) && !hosted.hasSession(frame.from, message.session);
+      if (refusal === undefined || isStranger) await this.#deliver(frame);
+      else if (refusal === 'missingBlob') await this.#complete(frame, gone);
+      else await this.#blame({ ...arrived, kind: message.kind }, refusal, gone);
+    } finally {
+      this.#underWay.delete(message);
+    }
+  }
+
+  isUrgent({ bytes }: ArrivedFrame): boolean {
+    const message = decodeMessage(bytes);
+    return message !== undefined && this.#parts.hosted.isUrgent(message);
+  }
+
+  /**
+   * Fetches the blobs of a frame, and passes it on. All of them must be in memory at once, until the actor
+   * has handled the message.
+   */
+  async #complete(frame: ArrivedFrame & ReceivedFrame, gone: AbortSignal): Promise<void> {
+    const { hasBlob, transport } = this.#parts;
+    const { from, message } = frame;
+    const refused = { ...frame, kind: message.kind };
+    const missing = this.#missingIn(message);
+    const bytes = missing.reduce((sum, ref) => sum + ref.bytes, 0);
+    if (!this.#isHonest(message, missing) || bytes > limits.blobBytesMax) return this.#blame(refused, 'tooLarge', gone);
+    if (!(await this.#budget.enter(from, bytes, gone))) return this.#refuse(refused, 'missingBlob');
+    try {
+      // Where the sender has gone or no longer has them, the frame counts as lost.
+      await transport()?.fetch(from, missing).catch(() => {});
+      // Only what has come counts: otherwise a peer could use up an allowance by naming blobs that it never sends.
+      this.#parts.received?.(missing.reduce((sum, ref) => sum + (hasBlob(ref) ? ref.bytes : 0), 0));
+      if (missing.every(hasBlob)) return await this.#deliver(frame);
+    } finally {
+      this.#budget.leave(from, bytes);
+    }
+    await this.#blame(refused, 'missingBlob', gone);
+  }
+
+  #missingIn(message: Message): readonly BlobRef[] {
+    const missing: BlobRef[] = [];
+    forEachBlobRef(message, (ref) => void (this.#parts.hasBlob(ref) || missing.push(ref)));
+    return missing;
+  }
+
+  /** Whether the number and sizes of these blobs are within the limits of the message's kind. */
+  #isHonest({ kind }: Message, named: readonly BlobRef[]): boolean {
+    const { blobsMax, bytesMax } = this.#parts.hosted.blobsOf(kind);
+    return named.length <= blobsMax && named.every(({ bytes }) => Number.isSafeInteger(bytes) && bytes >= 0 && bytes <= bytesMax);
+  }
+
+  async #deliver(frame: ArrivedFrame & ReceivedFrame): Promise<void> {
+    const { mailbox, hosted } = this.#parts;
+    const { from, incarnation, key, occurrence, cause, message } = frame;
+    if (mailbox.full) return this.#refuse({ ...frame, kind: message.kind }, 'mailboxFull');
+    const step = { node: from, incarnation, number: cause };
+    const [event, sealed] = [messageEvent(frame), hosted.isSealed(message) ? message : undefined];
+    const taken = mailbox.put({ kind: 'message', event, frame: { incarnation, key, occurrence }, cause: step, sealed });
+    // From now on the actor's state determines which blobs are kept: an unreferenced one can be freed after the step.
+    this.#underWay.delete(message);
+    await taken;
+  }
+
+  /** Opens a sealed message whose turn has come. */
+  opened(pending: PendingMessage): PendingMessage | PendingEvent {
+    const { sealed, frame, cause } = pending;
+    if (sealed === undefined) return pending;
+    const { hosted } = this.#parts;
+    const from = pending.event['from'] as string;
+    const { event, refusal } = hosted.open(from, sealed);
+    if (refusal !== undefined) {
+      this.#refuse({ from, ...frame, kind: sealed.kind }, refusal);
+      return { kind: 'host', event, cause: null };
+    }
+    const message = event['message'] as Message;
+    return { kind: 'message', event, frame: { ...frame, key: hosted.vocabulary.spoken(message).keyOf(message).text }, cause };
+  }
+
+  /** Refuses a frame, and lets the transport slow its sender down. */
+  async #blame(frame: Omit<FrameName, 'to'>, reason: string, gone: AbortSignal): Promise<void> {
+    this.#refuse(frame, reason);
+    await this.#parts.transport()?.blame?.(frame.from, reason, gone);
+  }
+
+  #refuse({ from, incarnation, kind, key, occurrence }: Omit<FrameName, 'to'>, reason: string): void {
+    const { hosted, journal } = this.#parts;
+    journal.fate({ from, incarnation, to: hosted.id, kind, key, occurrence }, reason);
+    journal.rejected(reason);
+  }
+
+  values(): Iterable<Value> {
+    return this.#underWay;
+  }
+}

@@ -1,0 +1,429 @@
+/**
+ * Runs one life (incarnation) of one node in real time: the hosted actor, and the parts that carry out its commands.
+ *
+ * The host is the same as in the simulator. The environment differs: the clock of the machine, a transport over
+ * libp2p, a folder on disk, threads that compute. Each input is written to the journal before its step is
+ * taken, and the effects of the step follow after it, in order.
+ */
+import { usesVault } from '../../../crypto/vault.ts';
+import type { Vault } from '../../../crypto/vault.ts';
+import { NodeClock } from '../../../faults/clocks.ts';
+import type { Environment } from '../../../faults/environment.ts';
+import type { Frame } from '../../../host/frames.ts';
+import { HostedNode } from '../../../host/node.ts';
+import type { NodeSpecification } from '../../../host/node.ts';
+import type { OperationOutcome } from '../../../host/operations.ts';
+import type { HostPorts, SignerPort } from '../../../host/ports.ts';
+import type { TaskRunner } from '../../../host/task-runner.ts';
+import { placeOfThrown, wordsOfThrown } from '../../../host/thrown-words.ts';
+import { installTripwires, withRunClock } from '../../../host/tripwires.ts';
+import { InvariantViolation, assert } from '../../../kernel/assert.ts';
+import type { BlobStore, Sha256 } from '../../../kernel/blobs.ts';
+import { toHex } from '../../../kernel/bytes.ts';
+import { encode } from '../../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { Stamp } from '../../../kernel/contract.ts';
+import type { Dice, DrawKey } from '../../../kernel/draws.ts';
+import { limits } from '../../../kernel/limits.ts';
+import type { TaskDefinition } from '../../../kernel/tasks.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import { collectGarbage } from '../../../platform/memory.ts';
+import { Arrivals } from './arrivals.ts';
+import type { JournalEntry, StepName } from './journal-entry.ts';
+import { Mailbox } from './mailbox.ts';
+import { NodeDevice } from './node-device.ts';
+import type { LiveDevice } from './node-device.ts';
+import { NodeJournal } from './node-journal.ts';
+import type { NodeCounters } from './node-journal.ts';
+import { NodeRecords } from './node-records.ts';
+import { NodeTasks } from './node-tasks.ts';
+import { NodeTimers } from './node-timers.ts';
+import { NodeOperations, openLiveVault, signaturesOf } from './node-vault.ts';
+import type { NodeOrder, NodeReport, Standing } from './orders.ts';
+import { Outbox } from './outbox.ts';
+import type { Inform, Origin, Pending } from './pending.ts';
+import { SenderPort } from './sender-port.ts';
+import type { SenderWorld } from './sender-port.ts';
+import { ShownObservations } from './shown-observations.ts';
+import type { NodeWatcher } from './watcher.ts';
+import type { NodeFolder } from '../storage/node-folder.ts';
+import type { MayTalk, Transport, TransportEvents } from '../transport/transport.ts';
+
+export interface LiveNodeOptions {
+  readonly specification: NodeSpecification;
+  readonly folder: NodeFolder;
+  readonly startTransport: (events: TransportEvents, mayTalk: MayTalk) => Promise<Transport>;
+  readonly blobs: BlobStore;
+  /** Values whose blobs are kept although no actor refers to them: the data set. */
+  readonly pinned: readonly Value[];
+  readonly tasks: ReadonlyMap<string, TaskDefinition>;
+  readonly runner: TaskRunner;
+  readonly signer: SignerPort;
+  readonly sha256: Sha256;
+  /** The root key for random draws. It is the scenario's key, so that faults affect the same frames as in the simulator. */
+  readonly root: DrawKey;
+  /** µs since the run began, on a clock that all processes of a machine share. */
+  readonly now: () => Micros;
+  /** Random numbers from the operating system. */
+  readonly dice: () => Dice;
+  readonly environment: Pick<Environment, 'network' | 'disk'>;
+  /** For a role that senses its device. */
+  readonly device?: LiveDevice;
+  /** Identifies the code version in the journal. */
+  readonly code: string;
+  readonly standing: Standing;
+  /** Whether it runs outside of a test, so that its vault refuses keys that anyone can derive. */
+  readonly isDeployed?: boolean;
+  readonly watcher?: NodeWatcher;
+  readonly isJournaled?: ((entry: JournalEntry) => boolean) | undefined;
+  readonly report: (report: NodeReport) => void;
+}
+
+export class LiveNode {
+  readonly #options: LiveNodeOptions;
+  readonly #hosted: HostedNode;
+  readonly #clock = new NodeClock(0, 0);
+  readonly #journal: NodeJournal;
+  readonly #outbox = new Outbox();
+  readonly #mailbox: Mailbox<Pending>;
+  readonly #timers: NodeTimers;
+  readonly #records: NodeRecords;
+  readonly #tasks: NodeTasks;
+  readonly #sender: SenderPort;
+  readonly #arrivals: Arrivals;
+  readonly #device: NodeDevice | undefined;
+  readonly #vault: Vault | undefined;
+  readonly #operations: NodeOperations;
+  readonly #shown: ShownObservations;
+  /** The origin of the current input. */
+  #origin: Origin = { at: 0, cause: null, frame: undefined };
+  #transport: Transport | undefined;
+  #ended = false;
+  #wasKilled = false;
+  /** Settles when the node's graceful shutdown is complete. */
+  #leaving: Promise<void> | undefined;
+
+  constructor(options: LiveNodeOptions) {
+    installTripwires();
+    this.#options = options;
+    const { specification, folder, now, blobs, environment, standing, root, isDeployed } = options;
+    const fault = (): string | undefined => this.#records.faultOfVault((until) => this.#outbox.hold(until));
+    this.#vault = usesVault(specification)
+      ? openLiveVault(specification.role, folder.path, blobs, fault, isDeployed, signaturesOf(specification.id, options.signer))
+      : undefined;
+    this.#operations = new NodeOperations(this.#vault, folder.lives, (event) => this.#inform(event, null));
+    this.#shown = new ShownObservations({ ...options, outbox: this.#outbox, keep: () => this.#journal.flush() });
+    this.#journal = this.#openJournal();
+    const [journal, failed] = [this.#journal, (error: unknown) => this.#crashed(error)];
+    this.#mailbox = new Mailbox((pending) => this.#handle(pending), failed);
+    this.#timers = new NodeTimers(this.#clock, now, (timer) => void this.#mailbox.put(timer));
+    const store = folder.records;
+    this.#records = new NodeRecords({ store, blobs, journal, inform: this.#inform, failed, root, saveMs: environment.disk.saveUs / 1_000 });
+    this.#tasks = new NodeTasks({ ...options, journal, inform: this.#inform, failed });
+    this.#sender = new SenderPort(this.#senderWorld(), environment.network);
+    this.#hosted = new HostedNode(specification, this.#ports(), root);
+    this.#hosted.livedBefore(folder.lives - 1);
+    this.#arrivals = new Arrivals({
+      hosted: this.#hosted, journal, mailbox: this.#mailbox,
+      hasBlob: (ref) => blobs.isShared(ref),
+      transport: () => this.#transport,
+      received: (bytes) => this.#device?.count(bytes),
+    });
+    const sensed = specification.role.sensesDevice?.(specification.config) === true ? options.device : undefined;
+    this.#device = sensed && new NodeDevice(sensed, (device) => this.#inform({ type: 'deviceRead', device }, null));
+    for (const order of standing.orders) this.obey(order);
+  }
+
+  #openJournal(): NodeJournal {
+    const { folder, specification, sha256, code, now, watcher } = this.#options;
+    const { id, role, config } = specification;
+    const configuration = toHex(sha256(encode(config)));
+    const incarnation = folder.lives;
+    const life = { entry: 'life', node: id, role: role.name, incarnation, configuration, code } as const;
+    return new NodeJournal(folder.beginLife(), now, life, watcher, this.#options.isJournaled);
+  }
+
+  /** Passes an event of the node's own host to its actor. */
+  readonly #inform: Inform = (event, cause) => void this.#mailbox.put({ kind: 'host', event, cause });
+
+  #senderWorld(): SenderWorld {
+    return {
+      now: this.#options.now,
+      isConnected: (peer) => this.#transport?.connected.includes(peer) ?? false,
+      launch: (frame) => this.#launch(frame),
+      refuse: (frame, reason) => this.#refuse(frame, reason),
+      disconnect: (peer) => this.#transport?.disconnect(peer),
+      fate: (frame, fate) => this.#journal.fate(frame, fate),
+      hit: (fault, what) => this.#journal.hit(fault, what),
+    };
+  }
+
+  #ports(): HostPorts {
+    const { blobs, signer, specification } = this.#options;
+    const ports = livePorts({
+      outbox: this.#outbox, journal: this.#journal, timers: this.#timers, records: this.#records, tasks: this.#tasks, blobs, signer,
+      origin: () => this.#origin,
+      step: () => ({ node: specification.id, incarnation: this.#hosted.incarnation, number: this.#journal.lastInput }),
+      send: (frame) => this.#sender.send(frame),
+      refuse: (frame, reason) => this.#refuse(frame, reason),
+      observed: (kind, data) => {
+        if (this.#hosted.honest) this.#shown.observed(kind, data);
+      },
+    });
+    const answered = (id: string, outcome: OperationOutcome): void => this.#outbox.add(() => this.#operations.answered(id, outcome));
+    return { ...ports, vault: this.#vault, owner: { answered } };
+  }
+
+  /**
+   * Gives the actor an operation of the node's owner, and waits for its outcome. The actor and the journal get references in place
+   * of the `privateFields` of the input. `signal` ends the wait, and not the operation.
+   */
+  async operate(name: string, input: ValueMap, privateFields: readonly string[] = [], signal?: AbortSignal): Promise<OperationOutcome> {
+    if (this.#ended || this.#transport === undefined) return { declined: 'nodeStopped' };
+    return this.#operations.begin({ name, input, privateFields }, signal);
+  }
+
+  get counters(): NodeCounters {
+    return this.#journal.counters;
+  }
+
+  get mailboxSize(): number {
+    return this.#mailbox.size;
+  }
+
+  /** Its addresses, and the peers that it reaches through a relay; undefined before the start. */
+  get endpoints(): Pick<Transport, 'addresses' | 'relayed'> | undefined {
+    return this.#transport;
+  }
+
+  /** Starts the transport, and lets the actor take its first step. */
+  async start(): Promise<void> {
+    this.#transport = await this.#options.startTransport({
+      arrived: (frame, gone) => this.#arrivals.take(frame, gone),
+      isUrgent: (frame) => this.#arrivals.isUrgent(frame),
+      linkUp: (peer) => this.#inform({ type: 'linkUp', peer }, null),
+      linkDown: (peer, reason) => this.#inform({ type: 'linkDown', peer, reason }, null),
+      refused: (frame, reason) => this.#refuse(frame, reason),
+      turnedAway: (reason, peer) => (peer === undefined ? this.#journal.rejectedStranger(reason) : this.#journal.rejected(reason)),
+    }, this.#sender.mayTalk);
+    const { folder, report, now } = this.#options;
+    this.#clock.restart(now());
+    const restored = this.#records.restore(this.#hosted.incarnation + 1, this.#options.standing.fromBackup);
+    this.#journal.flush(); // The fault injector may end the node as soon as it sees the start, and the judge needs both.
+    report({ kind: 'started', incarnation: folder.lives - 1, addresses: this.#transport.addresses });
+    void this.#mailbox.put({ kind: 'start' });
+    this.#inform(restored, null);
+    void this.#device?.watch();
+  }
+
+  #stamp(now: Micros): Stamp {
+    return { at: this.#clock.wall(now), mono: this.#clock.mono(now), dice: this.#options.dice() };
+  }
+
+  /** Handles an input, and then the answers of the vault. */
+  #handle(first: Pending | undefined): void | Promise<void> {
+    for (let next = first?.kind === 'message' ? this.#arrivals.opened(first) : first; next !== undefined; next = this.#nextAnswer()) {
+      const held = this.#step(next);
+      if (held !== undefined) return held.then(() => this.#handle(this.#nextAnswer()));
+    }
+  }
+
+  #nextAnswer(): Pending | undefined {
+    const event = this.#ended ? undefined : this.#hosted.nextAnswer();
+    const { id, incarnation } = this.#hosted;
+    return event && { kind: 'host', event, cause: { node: id, incarnation, number: this.#journal.lastInput } };
+  }
+
+  /** Takes one step, and carries out its commands. */
+  #step(pending: Pending): void | Promise<void> {
+    const at = this.#options.now();
+    const clock = { nowUs: () => at };
+    if (pending.kind === 'start') {
+      this.#origin = { at, cause: null, frame: undefined };
+      withRunClock(clock, () => this.#hosted.start({ ...this.#stamp(at), mono: 0 }));
+    } else {
+      const event = pending.kind === 'timer' ? this.#timers.fire(this.#hosted, pending) : pending.event;
+      if (event === undefined) return;
+      this.#origin = { at, cause: pending.cause, frame: pending.kind === 'message' ? pending.frame : undefined };
+      withRunClock(clock, () => this.#hosted.handle({ ...this.#stamp(at), event }));
+    }
+    this.#journal.stepped(() => this.#hosted.persisted!);
+    this.#shown.stepped(this.#hosted);
+    const released = this.#outbox.release();
+    if (released !== undefined) return released.then(() => this.#settled());
+    return this.#settled();
+  }
+
+  #settled(): void {
+    if (this.#ended) return;
+    this.#journal.settled();
+    if (this.#options.blobs.collectionDue) this.#collectBlobs();
+    if (this.#hosted.finished) void this.stop('finished');
+  }
+
+  #collectBlobs(): void {
+    const { blobs } = this.#options;
+    const before = blobs.residentBytes;
+    blobs.collect(this.#roots());
+    if (before - blobs.residentBytes >= limits.liveBlobBytesReturnedAtOnce) collectGarbage();
+  }
+
+  #launch(frame: Frame): void {
+    this.#options.blobs.share(frame.message);
+    if (frame.to === frame.from) return void this.#arrivals.take(frame);
+    this.#device?.count(frame.sizeBytes); // With all blobs that it names, also those that its receiver has.
+    // A declared key consists of fields of the message, so the envelope of a sealed frame has none.
+    this.#transport?.send(frame.plain === undefined ? frame : { ...frame, key: '' });
+  }
+
+  #refuse({ to, kind }: Frame, reason: string): void {
+    this.#inform({ type: 'sendRefused', to, kind, reason }, null);
+  }
+
+  *#roots(): Generator<Value> {
+    yield* this.#options.pinned;
+    yield* this.#hosted.values;
+    yield* this.#sender.values();
+    yield* this.#records.values();
+    yield* this.#tasks.values();
+    yield* this.#arrivals.values();
+    for (const pending of this.#mailbox.pending()) if ('event' in pending) yield pending.event;
+  }
+
+  /** Carries out an order of the fault injector. */
+  obey(order: NodeOrder): void {
+    switch (order.kind) {
+      case 'frames':
+        return this.#sender.apply(order.faults);
+      case 'release':
+        return this.#sender.release(order.fault);
+      case 'compute':
+        return this.#tasks.fault(order.fault, order.compute);
+      case 'disk':
+        return this.#records.fault(order.fault, order.disk);
+      case 'clock':
+        return this.#timers.turnClock(this.#hosted, order.jumpUs, order.driftPpm);
+      case 'pause':
+        this.#transport?.pause();
+        return this.#mailbox.pause();
+      case 'resume':
+        this.#transport?.resume();
+        return this.#mailbox.resume();
+      case 'carryOn':
+        return this.#shown.carryOn(order.number);
+    }
+  }
+
+  /**
+   * Shuts down gracefully: sends the queued frames, and completes all saves. Every caller's promise resolves when
+   * that is done.
+   */
+  async stop(how: 'finished' | 'stopped' = 'stopped'): Promise<void> {
+    if (!this.#ended) this.#leaving = this.#leave(how);
+    await this.#leaving;
+  }
+
+  async #leave(how: 'finished' | 'stopped'): Promise<void> {
+    this.#ended = true;
+    this.#mailbox.close();
+    this.#timers.close();
+    await this.#transport?.close();
+    if (!this.#wasKilled) this.#end(how, '');
+  }
+
+  /** Ends as a killed process does: it sends nothing and writes nothing more. */
+  async kill(): Promise<void> {
+    this.#ended = true;
+    this.#wasKilled = true;
+    this.#journal.cut();
+    this.#outbox.clear();
+    this.#mailbox.close();
+    this.#timers.close();
+    this.#sender.close();
+    this.#forgetAll();
+    await this.#transport?.abort();
+  }
+
+  #crashed(error: unknown): void {
+    if (this.#ended) return;
+    this.#ended = true;
+    const words = error instanceof InvariantViolation ? error.message : `${wordsOfThrown(error)}${placeOfThrown(error)}`;
+    this.#mailbox.close();
+    this.#timers.close();
+    void this.#transport?.abort();
+    this.#end('crashed', words);
+  }
+
+  #end(how: 'finished' | 'stopped' | 'crashed', words: string): void {
+    assert(this.#ended, 'a life ends once');
+    this.#journal.end(how, words, how === 'crashed' ? undefined : this.#hosted.persisted);
+    this.#sender.close();
+    this.#forgetAll();
+    this.#options.report({ kind: 'ended', how, words });
+  }
+
+  #forgetAll(): void {
+    this.#hosted.stop();
+    this.#operations.close();
+    this.#device?.close();
+    this.#vault?.load([]);
+  }
+}
+
+// The ports that a live node gives to its host. The commands of a step go into the outbox, and into the
+// journal in the same order; the input itself is written before the step is taken.
+
+export interface LiveParts {
+  readonly outbox: Outbox;
+  readonly journal: NodeJournal;
+  readonly timers: NodeTimers;
+  readonly records: NodeRecords;
+  readonly tasks: NodeTasks;
+  readonly blobs: BlobStore;
+  readonly signer: SignerPort;
+  readonly origin: () => Origin;
+  /** The current step. */
+  readonly step: () => StepName;
+  readonly send: (frame: Frame) => void;
+  readonly refuse: (frame: Frame, reason: string) => void;
+  readonly observed: (kind: string, data: ValueMap) => void;
+}
+
+export function livePorts(parts: LiveParts): HostPorts {
+  const { outbox, journal, timers, records, tasks, blobs, signer, origin, step, send, refuse, observed } = parts;
+  return {
+    transport: {
+      send: (frame) => outbox.add(() => send(frame)),
+      refuse: (frame, reason) => outbox.add(() => refuse(frame, reason)),
+    },
+    timers: { arm: (_node, timer) => timers.arm(timer, step()), cancel: (_node, id) => timers.cancel(id) },
+    store: {
+      save: (_node, command) => {
+        const cause = step();
+        outbox.add(() => records.save(command, cause));
+      },
+    },
+    compute: {
+      compute: (_node, command) => {
+        const cause = step();
+        outbox.add(() => tasks.begin(command, cause));
+      },
+    },
+    blobs: { has: (ref) => blobs.has(ref) },
+    signer,
+    observer: {
+      input: (_node, input) => journal.input(input, origin()),
+      command: (_node, command, generation, frame) => {
+        if (frame === undefined) outbox.add(() => journal.command(command, generation));
+        else outbox.add(() => journal.sent(frame));
+      },
+      record: (_node, { kind, data }) => {
+        outbox.add(() => journal.observed(kind, data));
+        observed(kind, data);
+        return true; // Where a fault waits for this observation, the outbox holds the rest back, and the node may be killed there.
+      },
+      reject: (_node, { reason }) => outbox.add(() => journal.rejected(reason)),
+      acted: (_node, wrapping, what) => outbox.add(() => journal.hit(wrapping, what)),
+    },
+  };
+}

@@ -1,0 +1,88 @@
+/** The vault of a live node, and the operations that its owner waits for. */
+import { randomFillSync } from 'node:crypto';
+import { ActRefused } from '../../../crypto/acts.ts';
+import type { NodeSignatures } from '../../../crypto/acts.ts';
+import { Vault } from '../../../crypto/vault.ts';
+import type { VaultCode } from '../../../crypto/vault.ts';
+import { beginOperation } from '../../../host/operations.ts';
+import type { Operation, OperationOutcome } from '../../../host/operations.ts';
+import type { SignerPort } from '../../../host/ports.ts';
+import { blobsForActs } from '../../../host/vault-ports.ts';
+import type { BlobStore } from '../../../kernel/blobs.ts';
+import { encode } from '../../../kernel/codec.ts';
+import type { InputEvent } from '../../../kernel/contract.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { limits } from '../../../kernel/limits.ts';
+import { primitivesNode } from '../../../platform/primitives.ts';
+import { primitivesSodium } from '../../../platform/sodium.ts';
+import { readVaultFile, writeVaultFile } from '../storage/vault-file.ts';
+
+/**
+ * Throws `VaultFileRefused`. Writes are synchronous, so nothing leaves the node before they are durable. `fault` is asked before
+ * each, and may give a reason for it to fail.
+ */
+export function openLiveVault(
+  code: VaultCode, folder: string, blobs: BlobStore, fault?: () => string | undefined, isDeployed: boolean = false,
+  signatures?: NodeSignatures,
+): Vault {
+  const vault = new Vault(code, {
+    primitives: { ...(primitivesSodium() ?? primitivesNode), isDeployed },
+    blobs: blobsForActs(blobs),
+    signatures,
+    random: (bytes) => randomFillSync(new Uint8Array(bytes)),
+    write: (changed) => fault?.() ?? writeVaultFile(folder, changed.entries('disk')),
+  });
+  vault.load(readVaultFile(folder));
+  return vault;
+}
+
+/** The node's key also signs frames and handshakes, so what an act signs has a domain of its own. */
+export function signaturesOf(self: NodeId, signer: SignerPort): NodeSignatures {
+  const inDomain = (bytes: Uint8Array): Uint8Array => encode(['orrery signed by an act v1', bytes]);
+  return {
+    sign: (bytes) => signer.sign(self, inDomain(bytes)),
+    verify: (node, bytes, signature) => signer.verify(node, inDomain(bytes), signature),
+  };
+}
+
+export class NodeOperations {
+  readonly #vault: Vault | undefined;
+  readonly #incarnation: number;
+  readonly #inform: (event: InputEvent) => void;
+  readonly #waiting = new Map<string, (outcome: OperationOutcome) => void>();
+  #count = 0;
+
+  constructor(vault: Vault | undefined, incarnation: number, inform: (event: InputEvent) => void) {
+    this.#vault = vault;
+    this.#incarnation = incarnation;
+    this.#inform = inform;
+  }
+
+  async begin(operation: Omit<Operation, 'id'>, signal?: AbortSignal): Promise<OperationOutcome> {
+    if (signal?.aborted === true) return { declined: 'aborted' };
+    if (this.#waiting.size >= limits.operationsPerNodeMax) return { declined: 'tooManyOperations' };
+    // The input goes into the journal, where a value that does not fit would end the node.
+    if (encode([[[operation.input]]]).length > limits.journalEntryBytesMax / 2) return { declined: 'tooLarge' };
+    const id = `${this.#incarnation}-${(this.#count += 1)}`;
+    try {
+      this.#inform(beginOperation(this.#vault, { ...operation, id }));
+    } catch (error) {
+      if (error instanceof ActRefused) return { declined: error.message };
+      throw error;
+    }
+    const abort = (): void => this.answered(id, { declined: 'aborted' });
+    signal?.addEventListener('abort', abort);
+    const outcome = await new Promise<OperationOutcome>((resolve) => void this.#waiting.set(id, resolve));
+    signal?.removeEventListener('abort', abort);
+    return outcome;
+  }
+
+  answered(id: string, outcome: OperationOutcome): void {
+    this.#waiting.get(id)?.(outcome);
+    this.#waiting.delete(id);
+  }
+
+  close(): void {
+    for (const id of this.#waiting.keys()) this.answered(id, { declined: 'nodeStopped' });
+  }
+}

@@ -1,0 +1,59 @@
+/**
+ * The messages between a live node and the fault injector of its run. They are plain data, because they may
+ * pass between processes of one machine. A node without a fault injector gets no orders, and its reports are
+ * dropped.
+ */
+import type { FromBackup } from '../../../faults/backups.ts';
+import type { ComputeFault, DiskFault } from '../../../faults/faults.ts';
+import type { FrameRule, NamedFrame } from '../../../faults/rules.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Placement } from '../../../kernel/tasks.ts';
+import type { Micros } from '../../../kernel/time.ts';
+
+/** The current faults on frames, which apply at the sender's port. */
+export interface FrameFaults {
+  readonly rules: readonly FrameRule[];
+  /** By frameIdentityText. */
+  readonly named: readonly (readonly [frame: string, fault: NamedFrame])[];
+  /** Peers that a partition separates from this node, each with the partition's id. */
+  readonly cuts: readonly (readonly [peer: NodeId, fault: string])[];
+}
+
+export const noFrameFaults: FrameFaults = { rules: [], named: [], cuts: [] };
+
+export type NodeOrder =
+  | { readonly kind: 'frames'; readonly faults: FrameFaults }
+  /** A fault that held frames has ended. */
+  | { readonly kind: 'release'; readonly fault: string }
+  /** Null ends the fault. */
+  | { readonly kind: 'compute'; readonly fault: string; readonly compute: ComputeFault | null }
+  | { readonly kind: 'disk'; readonly fault: string; readonly disk: DiskFault | null }
+  | { readonly kind: 'clock'; readonly jumpUs: number; readonly driftPpm: number }
+  | { readonly kind: 'pause' }
+  | { readonly kind: 'resume' }
+  /** The fault injector has handled the observation with this number, and the node stays alive. */
+  | { readonly kind: 'carryOn'; readonly number: number };
+
+/** The faults that are in force when a node starts. */
+export interface Standing {
+  /** Kinds of observations that some fault waits for: the node stops at each until it gets `carryOn`. */
+  readonly awaited: readonly string[];
+  /** Whether the fault injector needs the states of the node's chart. */
+  readonly showsStates: boolean;
+  readonly orders: readonly NodeOrder[];
+  /** Set if a fault has restored the node's folder since its last life. */
+  readonly fromBackup?: FromBackup;
+}
+
+export const unconducted: Standing = { awaited: [], showsStates: false, orders: [] };
+
+export type NodeReport =
+  | { readonly kind: 'started'; readonly incarnation: number; readonly addresses: readonly string[] }
+  /** An observation of an honest node. With `awaits` the node stops until it gets `carryOn`. */
+  | { readonly kind: 'observed'; readonly at: Micros; readonly record: string; readonly data: ValueMap; readonly awaits: number | null }
+  /** Keys and tags of the states in which its chart is. */
+  | { readonly kind: 'states'; readonly states: readonly string[] }
+  /** Only of nodes that use WebGPU. */
+  | { readonly kind: 'trained'; readonly placement: Placement }
+  | { readonly kind: 'ended'; readonly how: 'finished' | 'stopped' | 'crashed'; readonly words: string };

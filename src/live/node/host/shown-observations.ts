@@ -1,0 +1,73 @@
+/**
+ * Reports a node's observations and chart states to the fault injector.
+ *
+ * A fault may wait for an observation. Then all later effects in the outbox are held until the fault injector
+ * has handled it, because the node may have to die first.
+ */
+import type { HostedNode } from '../../../host/node.ts';
+import type { Snapshot } from '../../../host/stepper/stepper.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { NodeReport, Standing } from './orders.ts';
+import type { Outbox } from './outbox.ts';
+
+export interface ObservationParts {
+  readonly standing: Standing;
+  readonly outbox: Outbox;
+  readonly now: () => Micros;
+  /** Writes the journal to the file, so that it survives the node. */
+  readonly keep: () => void;
+  readonly report: (report: NodeReport) => void;
+}
+
+export class ShownObservations {
+  readonly #parts: ObservationParts;
+  readonly #awaited: ReadonlySet<string>;
+  /** Functions to call when the fault injector has handled an observation, by its number. */
+  readonly #held = new Map<number, () => void>();
+  #number = 0;
+  #states = '';
+
+  constructor(parts: ObservationParts) {
+    this.#parts = parts;
+    this.#awaited = new Set(parts.standing.awaited);
+  }
+
+  /** Handles an observation of an honest node. */
+  observed(record: string, data: ValueMap): void {
+    const { outbox, now, keep, report } = this.#parts;
+    const awaits = this.#awaited.has(record) ? (this.#number += 1) : null;
+    // The fault may kill the node, and the judge needs the reason in the journal.
+    if (awaits !== null) outbox.add(keep);
+    outbox.add(() => report({ kind: 'observed', at: now(), record, data, awaits }));
+    if (awaits !== null) outbox.hold(new Promise((carryOn) => this.#held.set(awaits, carryOn)));
+  }
+
+  /** The fault injector has handled an observation, and the node stays alive. */
+  carryOn(number: number): void {
+    this.#held.get(number)?.();
+    this.#held.delete(number);
+  }
+
+  /** After a step, reports the states where faults select nodes by state. */
+  stepped({ charts }: HostedNode): void {
+    const { standing, outbox, report } = this.#parts;
+    if (!standing.showsStates) return;
+    const states = statesOf(charts);
+    const text = states.join(' ');
+    if (text === this.#states) return;
+    this.#states = text;
+    outbox.add(() => report({ kind: 'states', states }));
+  }
+}
+
+// The keys and tags of the active states of a node's charts; faults select nodes by these.
+
+export function statesOf(charts: readonly Snapshot[]): string[] {
+  const names = new Set<string>();
+  for (const chart of charts) {
+    for (const tag of chart.tags) names.add(tag);
+    for (const node of chart._nodes) names.add(node.key);
+  }
+  return [...names].sort();
+}

@@ -1,0 +1,50 @@
+/**
+ * Records that a live node's host keeps: its provenance and its best model.
+ * Backups hold them; the actor never sees them.
+ */
+import { BlobStore, isBlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { decode, encode } from '../../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { sha256Node } from '../../../platform/sha256.ts';
+import type { RecordStore } from './node-folder.ts';
+
+const provenanceKey = 'orrery/provenance';
+const bestModelKey = 'orrery/best-model';
+
+export const isHostRecord = (key: string): boolean => key === provenanceKey || key === bestModelKey;
+
+type BestModel = { readonly round: number; readonly model: BlobRef };
+
+export interface AllRecords {
+  /** The values of the actor's records. */
+  readonly records: ValueMap;
+  readonly blobs: BlobStore;
+  /** The provenance. */
+  readonly stored: Value | undefined;
+  readonly best: BestModel | undefined;
+}
+
+export function readAllRecords(store: RecordStore): AllRecords {
+  const blobs = new BlobStore(sha256Node);
+  // host/node-records stores each value with its revision, and a removal without a value.
+  const values = Object.entries(store.restore((bytes) => void blobs.put(bytes)).records)
+    .map(([key, record]) => [key, (record as ValueMap | null)?.['value'] ?? null] as const);
+  const { [provenanceKey]: ref = null, [bestModelKey]: best, ...records } =
+    Object.fromEntries(values.filter(([, value]) => value !== null));
+  return {
+    records, blobs, stored: isBlobRef(ref) ? decode(blobs.get(ref)) : undefined, best: best as BestModel | undefined,
+  };
+}
+
+/** Rejects with `SaveFailed`. */
+export function saveProvenance(store: RecordStore, provenance: Value): Promise<void> {
+  const bytes = encode(provenance);
+  return store.save(provenanceKey, { revision: 0, value: new BlobStore(sha256Node).put(bytes) }, () => bytes);
+}
+
+/** Rejects with `SaveFailed`. */
+export function saveBestModel(store: RecordStore, round: number, weights: Uint8Array): Promise<void> {
+  const value: BestModel = { round, model: new BlobStore(sha256Node).put(weights) };
+  return store.save(bestModelKey, { revision: 0, value }, () => weights);
+}

@@ -1,0 +1,78 @@
+/**
+ * The folder of a live node on disk.
+ *
+ *     identity.pem   its Ed25519 key, mode 0600
+ *     records.sqlite its keyed records, with the blobs that they name
+ *     vault          the durable entries of its vault, if it has any, mode 0600
+ *     journal/       the inputs and commands of its actor, one file for each life, mode 0600
+ *     node.lock      empty; the node's process holds a lock on it, and run.lock names that process
+ */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+
+/** What a node or peer stores in its folder (assets/operator/inventory.yaml), as patterns of a .gitignore. */
+export const nodeFileNames: readonly string[] = [
+  'identity.pem*', 'records.sqlite*', 'vault', 'vault.new', 'journal', 'node.lock', 'run.lock', 'probe',
+  'prepared.cbor*', 'model.safetensors*', 'settings.json*', 'control.json*',
+  'vault.with-*', 'best-model.safetensors*', 'earlier-models', 'restore.unfinished',
+];
+
+/** An empty file that marks a folder while `orrery restore` fills it. */
+export const restoreMarkName = 'restore.unfinished';
+
+export interface NodeFolder {
+  readonly path: string;
+  /** The secret seed of the node's Ed25519 key, 32 bytes. */
+  readonly secret: Uint8Array;
+  /** The number of lives in the journals, which is the number of the next life. */
+  readonly lives: number;
+  readonly records: RecordStore;
+  /** Starts the journal of the next life. */
+  beginLife(): JournalWriter;
+  close(): void;
+}
+
+/** The contents of the store when it was opened. */
+export interface Restored {
+  readonly records: ValueMap;
+  /** Keys whose records came back damaged. */
+  readonly damaged: readonly string[];
+}
+
+export interface RecordStore {
+  /** Returns all records; `putBlob` receives the blobs that they name. */
+  restore(putBlob: (bytes: Uint8Array) => void): Restored;
+  /**
+   * Stores a record, or removes it where the value is null, together with the blobs that it names. Resolves
+   * when the record is on disk, so that it survives a power loss. Saves become durable in the order in which
+   * they were requested. Rejects with `SaveFailed` (`diskFull`, `damaged`).
+   */
+  save(key: string, value: Value, readBlob: (ref: BlobRef) => Uint8Array): Promise<void>;
+}
+
+/**
+ * Appends values, each with its length and a checksum, so that a reader can tell an incomplete end from a
+ * whole entry.
+ */
+export interface JournalWriter {
+  append(entry: Value): void;
+  /** Writes all appended values to the file in one write, and with `fsync` to the disk. */
+  flush(): void;
+  close(): void;
+}
+
+/** For a node whose journal would show who talked to whom. An empty one is still made, because the files count the lives. */
+export function withoutJournal(folder: NodeFolder): NodeFolder {
+  const { path, secret, records } = folder;
+  return {
+    path, secret, records,
+    get lives() {
+      return folder.lives;
+    },
+    beginLife: () => {
+      folder.beginLife().flush();
+      return { append: () => {}, flush: () => {}, close: () => {} };
+    },
+    close: () => folder.close(),
+  };
+}

@@ -1,0 +1,216 @@
+/**
+ * A node's keyed records in SQLite, with the blobs that they name.
+ *
+ * Saves of one turn of the event loop share a commit, because a commit waits for the disk and costs the same
+ * for one record as for a hundred. The commit is synchronous: between a save and its answer the node could do
+ * nothing that depends on it anyway. A save for which there is no room fails alone.
+ */
+import { hash } from 'node:crypto';
+import type { DatabaseSync } from 'node:sqlite';
+import { assert } from '../../../kernel/assert.ts';
+import { forEachBlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { decode, encode } from '../../../kernel/codec.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import { compareText } from '../../../kernel/ids.ts';
+import { limits } from '../../../kernel/limits.ts';
+import { checksumOf } from './checksum.ts';
+import type { RecordStore, Restored } from './node-folder.ts';
+import { damagedFile, openRecordsFile } from './records-file.ts';
+import { SaveFailed } from './save-failed.ts';
+
+/** A save that waits for the commit of its event loop iteration. */
+interface WaitingSave {
+  readonly key: string;
+  /** Canonical bytes; null removes the record. */
+  readonly value: Uint8Array | null;
+  /** The blobs that the record names, by name. */
+  readonly blobs: ReadonlyMap<string, Uint8Array>;
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
+}
+
+export class SqliteRecords implements RecordStore {
+  readonly #path: string;
+  readonly #database: DatabaseSync;
+  readonly #write: (save: WaitingSave) => void;
+  #waiting: WaitingSave[] = [];
+  #isOpen = true;
+
+  /** Opens or makes the file. Throws `RecordsRefused`. */
+  constructor(path: string, { bytesMax, hasLived }: { readonly bytesMax: number; readonly hasLived: boolean }) {
+    this.#path = path;
+    this.#database = openRecordsFile(path, bytesMax, hasLived);
+    this.#write = writerOf(this.#database);
+  }
+
+  /** Throws `RecordsRefused` where the file cannot be read any more. */
+  restore(putBlob: (bytes: Uint8Array) => void): Restored {
+    this.#commitWaiting();
+    try {
+      return restoreRecords(this.#database, putBlob);
+    } catch (error) {
+      throw isOfSqlite(error) ? damagedFile(this.#path, error.message, error) : error;
+    }
+  }
+
+  async save(key: string, value: Value, readBlob: (ref: BlobRef) => Uint8Array): Promise<void> {
+    assert(this.#isOpen, () => `the record "${key}" is saved after its folder was closed`);
+    const bytes = value === null ? null : encode(value).slice();
+    const { inlineValueBytesMax } = limits;
+    assert(
+      (bytes?.length ?? 0) <= inlineValueBytesMax,
+      () => `the record "${key}" is larger than ${inlineValueBytesMax} bytes; name a blob instead`,
+    );
+    const blobs = new Map<string, Uint8Array>();
+    // Read now, because the node may free them before the commit.
+    forEachBlobRef(value, (ref) => blobs.set(ref.blob, readBlob(ref)));
+    await new Promise<void>((resolve, reject) => {
+      if (this.#waiting.length === 0) setImmediate(() => this.#commitWaiting());
+      this.#waiting.push({ key, value: bytes, blobs, resolve, reject });
+    });
+  }
+
+  /** Commits the waiting saves, and closes the file. */
+  close(): void {
+    if (!this.#isOpen) return;
+    this.#commitWaiting();
+    this.#isOpen = false;
+    this.#database.close();
+  }
+
+  #commitWaiting(): void {
+    const saves = this.#waiting;
+    this.#waiting = [];
+    if (saves.length === 0) return;
+    try {
+      this.#commit(saves);
+    } catch {
+      // One save that does not fit must not make the others fail, so each gets its own commit and answer.
+      for (const save of saves) this.#commitAlone(save);
+      return;
+    }
+    for (const save of saves) save.resolve();
+  }
+
+  #commitAlone(save: WaitingSave): void {
+    try {
+      this.#commit([save]);
+      save.resolve();
+    } catch (error) {
+      save.reject(failureOf(save.key, error));
+    }
+  }
+
+  #commit(saves: readonly WaitingSave[]): void {
+    this.#database.exec('BEGIN IMMEDIATE');
+    try {
+      for (const save of saves) this.#write(save);
+      this.#database.exec('COMMIT');
+    } catch (error) {
+      // SQLite itself ends the transaction when the disk is full.
+      if (this.#database.isTransaction) this.#database.exec('ROLLBACK');
+      throw error;
+    }
+  }
+}
+
+/** Prepares the statements of a save, which then run inside the caller's transaction. */
+function writerOf(database: DatabaseSync): (save: WaitingSave) => void {
+  // RETURNING would do both in one statement, but it sets up a database in memory for its rows each time.
+  const mentionsOf = database.prepare('SELECT blob FROM mentions WHERE key = ?');
+  const forgetMentions = database.prepare('DELETE FROM mentions WHERE key = ?');
+  const mention = database.prepare('INSERT INTO mentions (key, blob) VALUES (?, ?)');
+  // An existing blob is compared, because the disk may have changed it since, and written only where it
+  // differs.
+  const keepBlob = database.prepare(`
+    INSERT INTO blobs (name, bytes) VALUES (?, ?) ON CONFLICT DO UPDATE SET bytes = excluded.bytes WHERE bytes <> excluded.bytes
+  `);
+  const freeBlob = database.prepare('DELETE FROM blobs WHERE name = ?1 AND NOT EXISTS (SELECT 1 FROM mentions WHERE blob = ?1)');
+  const remove = database.prepare('DELETE FROM records WHERE key = ?');
+  const replace = database.prepare('INSERT OR REPLACE INTO records (key, value, checksum) VALUES (?, ?, ?)');
+  const count = database.prepare('SELECT count(*) AS records FROM records');
+  return ({ key, value, blobs }) => {
+    const before = mentionsOf.all(key).map((row) => String(row['blob']));
+    if (before.length > 0) forgetMentions.run(key);
+    for (const [name, bytes] of blobs) {
+      keepBlob.run(name, bytes);
+      mention.run(key, name);
+    }
+    for (const name of before) if (!blobs.has(name)) freeBlob.run(name);
+    if (value === null) remove.run(key);
+    else replace.run(key, value, checksumOf(key, value));
+    if (value !== null && Number(count.get()!['records']) > limits.recordsPerNodeMax) throw new SaveFailed(key, 'tooManyRecords');
+  };
+}
+
+/** SQLITE_FULL (https://sqlite.org/rescode.html): the disk or the node's limit has no page left. */
+const full = 13;
+
+/** An error that does not come from SQLite is a bug in Orrery, not a disk failure; it is passed on unchanged. */
+function failureOf(key: string, error: unknown): unknown {
+  if (!isOfSqlite(error)) return error;
+  return new SaveFailed(key, error.errcode === full ? 'diskFull' : 'damaged', error);
+}
+
+function isOfSqlite(error: unknown): error is Error & { readonly errcode: number } {
+  return error instanceof Error && (error as NodeJS.ErrnoException).code === 'ERR_SQLITE_ERROR';
+}
+
+// Reads back all records of a node, and separates intact records from damaged ones.
+//
+// A record is intact when its checksum matches, its bytes are canonical, and each blob that it names exists
+// and has the digest by which it is named. Of a damaged record only the key is returned, because its contents
+// cannot be trusted.
+
+/** One row of the table of records. */
+interface RecordRow {
+  readonly key: string;
+  readonly value: Uint8Array;
+  readonly checksum: number;
+}
+
+/** All records in the order of their keys; `putBlob` receives each blob of the intact records once. */
+export function restoreRecords(database: DatabaseSync, putBlob: (bytes: Uint8Array) => void): Restored {
+  const rows = database.prepare('SELECT key, value, checksum FROM records').all() as unknown as RecordRow[];
+  const blobs = new BlobsOnDisk(database, putBlob);
+  const records: [string, Value][] = [];
+  const damaged: string[] = [];
+  for (const { key, value: bytes, checksum } of rows.sort((a, b) => compareText(a.key, b.key))) {
+    const value = checksumOf(key, bytes) === checksum ? decode(bytes) : undefined;
+    if (value !== undefined && blobs.handOver(value)) records.push([key, value]);
+    else damaged.push(key);
+  }
+  return { records: Object.fromEntries(records), damaged };
+}
+
+class BlobsOnDisk {
+  readonly #select;
+  readonly #putBlob: (bytes: Uint8Array) => void;
+  /** The blobs that were checked already, with the result. */
+  readonly #known = new Map<string, boolean>();
+
+  constructor(database: DatabaseSync, putBlob: (bytes: Uint8Array) => void) {
+    this.#select = database.prepare('SELECT bytes FROM blobs WHERE name = ?');
+    this.#putBlob = putBlob;
+  }
+
+  /** Passes on the blobs that a value names; false when one of them is missing or damaged. */
+  handOver(value: Value): boolean {
+    let areWhole = true;
+    forEachBlobRef(value, (ref) => {
+      if (!this.#isWhole(ref)) areWhole = false;
+    });
+    return areWhole;
+  }
+
+  #isWhole({ blob, bytes: length }: BlobRef): boolean {
+    const known = this.#known.get(blob);
+    if (known !== undefined) return known;
+    const bytes = this.#select.get(blob)?.['bytes'] as Uint8Array | undefined;
+    const isWhole = bytes !== undefined && bytes.length === length && hash('sha256', bytes, 'hex') === blob;
+    if (isWhole) this.#putBlob(bytes);
+    this.#known.set(blob, isWhole);
+    return isWhole;
+  }
+}

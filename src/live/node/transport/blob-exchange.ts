@@ -1,0 +1,191 @@
+/**
+ * Transfers blobs between nodes: the request has name and length, the answer the bytes in chunks.
+ *
+ * The requesting node checks the digest, so that a peer can withhold a blob but not change it.
+ */
+import type { Connection, Stream } from '@libp2p/interface';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isBlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef, BlobStore } from '../../../kernel/blobs.ts';
+import { decode, encode } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { TransportLimits } from './options.ts';
+import { joinPieces, piecesOf, resume } from './framing.ts';
+import { patiently } from './questions.ts';
+import { Turns } from './turns.ts';
+
+export const blobStreamName = '/orrery/blobs/1';
+
+/** Maximum number of blobs that a node requests from one peer at the same time. */
+export const blobsAtOnceMax = 8;
+
+const pieceBytesMax = 64_000;
+const questionBytesMax = 256;
+
+export interface BlobExchangeParts {
+  readonly blobs: BlobStore;
+  readonly limits: TransportLimits;
+  /** A connection to a peer, which is dialed if necessary; undefined when it cannot be reached. */
+  connectionTo(peer: NodeId): Promise<Connection | undefined>;
+  /** Called when a chunk of a blob was received or sent. */
+  progressed(connection: Connection): void;
+}
+
+/**
+ * The lowest expected transfer rate, 8 kbit/s: one peer's share of a link when many download a model at once. A receiver that timed out
+ * too soon would restart the download forever. If a peer is gone, its connection closes and ends the wait earlier.
+ */
+const bytesPerMsMin = 1;
+
+/** The time limit for blobs of the given size in all. */
+export const blobsTimeoutMs = (bytes: number, { blobTimeoutMs }: Pick<TransportLimits, 'blobTimeoutMs'>): number =>
+  blobTimeoutMs + Math.ceil(bytes / bytesPerMsMin);
+
+interface ComingBlob {
+  readonly peer: NodeId;
+  readonly done: Promise<void>;
+}
+
+export class BlobExchange {
+  readonly #parts: BlobExchangeParts;
+  /** Blobs that are being received, by name; if several peers were asked, the latest one. */
+  readonly #coming = new Map<string, ComingBlob>();
+  readonly #turns = new Map<NodeId, Turns>();
+
+  constructor(parts: BlobExchangeParts) {
+    this.#parts = parts;
+  }
+
+  /** Fetches blobs under one shared timeout, because the message that waits for them blocks later ones. */
+  async fetch(peer: NodeId, refs: readonly BlobRef[]): Promise<void> {
+    const signal = AbortSignal.timeout(blobsTimeoutMs(refs.reduce((sum, { bytes }) => sum + bytes, 0), this.#parts.limits));
+    for (const ref of refs) await this.#bring(peer, ref, signal);
+  }
+
+  async #bring(peer: NodeId, ref: BlobRef, signal: AbortSignal): Promise<void> {
+    const { blobs, limits } = this.#parts;
+    let awaited: ComingBlob | undefined;
+    while (!blobs.isShared(ref)) {
+      const other = this.#coming.get(ref.blob);
+      if (other === undefined || other === awaited) return this.#begin(peer, ref, signal);
+      if (other.peer === peer) return other.done;
+      // Where another peer cannot send it, or is slow, this peer is asked as well.
+      awaited = other;
+      await Promise.race([other.done.catch(() => {}), sleep(limits.blobPatienceMs, undefined, { ref: false })]);
+    }
+  }
+
+  #begin(peer: NodeId, ref: BlobRef, signal: AbortSignal): Promise<void> {
+    const done = this.#askInTurn(peer, ref, signal).finally(() => {
+      if (this.#coming.get(ref.blob) === coming) this.#coming.delete(ref.blob);
+    });
+    const coming = { peer, done };
+    this.#coming.set(ref.blob, coming);
+    return done;
+  }
+
+  async #askInTurn(peer: NodeId, ref: BlobRef, signal: AbortSignal): Promise<void> {
+    let turns = this.#turns.get(peer);
+    if (turns === undefined) this.#turns.set(peer, (turns = new Turns(blobsAtOnceMax)));
+    await turns.begin(0);
+    await this.#ask(peer, ref, signal).finally(() => turns.end());
+  }
+
+  async #ask(peer: NodeId, ref: BlobRef, signal: AbortSignal): Promise<void> {
+    const { blobs, limits, connectionTo, progressed } = this.#parts;
+    if (ref.bytes > limits.blobBytesMax) throw new BlobsMissing(peer, `${ref.bytes} bytes are more than ${limits.blobBytesMax}`);
+    const connection = await connectionTo(peer);
+    if (connection === undefined) throw new BlobsMissing(peer, 'there is no connection');
+    let bytes: Uint8Array | undefined;
+    try {
+      const stream = await connection.newStream(blobStreamName, { signal, runOnLimitedConnection: true });
+      bytes = await patiently(stream, signal, async () => {
+        stream.send(joinPieces([encode(ref)]));
+        const whole = await readWhole(stream, ref.bytes, () => progressed(connection));
+        cutOff(stream);
+        await stream.close({ signal });
+        return whole;
+      });
+    } catch (error) {
+      throw new BlobsMissing(peer, signal.aborted ? 'it took too long' : 'the connection broke', error);
+    }
+    if (signal.aborted) throw new BlobsMissing(peer, 'it took too long');
+    if (bytes === undefined) throw new BlobsMissing(peer, `it no longer has ${ref.blob.slice(0, 12)}`);
+    if (!blobs.putNamed(ref, bytes)) throw new BlobsMissing(peer, `the received data is not ${ref.blob.slice(0, 12)}`);
+  }
+
+  /** Answers one request; a stream that ends without a byte means that this node does not have the blob. */
+  async answer(stream: Stream, connection: Connection, grants: (ref: BlobRef, gone: AbortSignal) => Promise<boolean>): Promise<void> {
+    const { blobs, limits, progressed } = this.#parts;
+    const gone = new AbortController();
+    stream.addEventListener('close', () => gone.abort(), { once: true });
+    const bytes = await patiently(stream, AbortSignal.timeout(limits.blobTimeoutMs), async () => {
+      const { value: question } = await piecesOf(stream, questionBytesMax).next();
+      const ref = question === undefined ? undefined : decode(question);
+      if (ref === undefined || !isBlobRef(ref) || !blobs.isShared(ref)) return undefined;
+      const held = blobs.find(ref); // The node may drop it while the request waits.
+      return (await grants(ref, gone.signal)) ? held : undefined;
+    });
+    await patiently(stream, AbortSignal.timeout(blobsTimeoutMs(bytes?.length ?? 0, limits)), async () => {
+      if (bytes !== undefined) await writeWhole(stream, bytes, () => progressed(connection));
+      await stream.close();
+    });
+  }
+}
+
+/** Reads a response; undefined if its length is not the requested one. */
+async function readWhole(stream: Stream, length: number, progressed: () => void): Promise<Uint8Array | undefined> {
+  if (length === 0) return new Uint8Array(0);
+  let whole: Uint8Array | undefined;
+  let offset = 0;
+  for await (const piece of piecesOf(stream, pieceBytesMax)) {
+    // Memory is allocated when the first bytes arrive, not for an announced length alone.
+    whole ??= new Uint8Array(length);
+    if (offset + piece.length > length) {
+      stream.abort(tooMuch());
+      return undefined;
+    }
+    whole.set(piece, offset);
+    offset += piece.length;
+    progressed();
+    if (offset === length) return whole;
+  }
+  return undefined;
+}
+
+const tooMuch = (): Error => new Error('more bytes arrived than were requested');
+
+/** Aborts a stream as soon as more bytes arrive: they are not expected and would fill a buffer. */
+function cutOff(stream: Stream): void {
+  stream.addEventListener('message', () => stream.abort(tooMuch()), { once: true });
+  resume(stream);
+}
+
+async function writeWhole(stream: Stream, bytes: Uint8Array, progressed: () => void): Promise<void> {
+  for (let offset = 0; offset < bytes.length; offset += pieceBytesMax) {
+    stream.send(joinPieces([bytes.subarray(offset, offset + pieceBytesMax)]));
+    if (!stream.writableNeedsDrain) continue;
+    await drained(stream);
+    progressed();
+  }
+}
+
+/** Resolves when a stream can be written again. From its second use on, libp2p's own `onDrain` resolves at once. */
+async function drained(stream: Stream): Promise<void> {
+  while (stream.writableNeedsDrain) {
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const end = (): void => reject(new Error('the stream ended before everything was sent'));
+    // libp2p sends its own buffer right after the event, and may be full again at once.
+    stream.addEventListener('drain', () => queueMicrotask(resolve), { once: true });
+    stream.addEventListener('close', end, { once: true });
+    await promise.finally(() => stream.removeEventListener('close', end));
+  }
+}
+
+/** A peer did not send blobs that it had named. */
+export class BlobsMissing extends Error {
+  constructor(peer: NodeId, why: string, cause?: unknown) {
+    super(`blobs that ${peer} named did not arrive: ${why}`, { cause });
+    this.name = 'BlobsMissing';
+  }
+}

@@ -1,0 +1,121 @@
+/**
+ * Length-prefixed framing on a stream: a 4-byte big-endian length, and then the bytes.
+ *
+ * The reader controls the pace. libp2p's own iterator buffers everything that arrives; here the stream is
+ * paused while enough bytes wait, and then the sender has to wait too.
+ */
+import type { Stream, StreamMessageEvent } from '@libp2p/interface';
+import { concatBytes } from '../../../kernel/bytes.ts';
+
+const headBytes = 4;
+
+/** Bytes that may wait for the reader before the stream is paused. */
+const readAheadBytes = 256 * 1_024;
+
+/** Joins byte arrays, each with its length before it. */
+export function joinPieces(pieces: readonly Uint8Array[]): Uint8Array {
+  const whole = new Uint8Array(pieces.reduce((sum, piece) => sum + headBytes + piece.length, 0));
+  const view = new DataView(whole.buffer);
+  let offset = 0;
+  for (const piece of pieces) {
+    view.setUint32(offset, piece.length);
+    whole.set(piece, offset + headBytes);
+    offset += headBytes + piece.length;
+  }
+  return whole;
+}
+
+/** A length prefix exceeds the reader's limit. */
+export class PieceTooLong extends Error {
+  constructor(length: number, lengthMax: number) {
+    super(`a piece of ${length} bytes was announced, and at most ${lengthMax} are taken`);
+    this.name = 'PieceTooLong';
+  }
+}
+
+/**
+ * The bytes of a stream as they arrive. Ends with the stream, however that ends; bytes that had arrived by
+ * then are still returned, unless this end aborted the stream itself.
+ */
+async function* chunksOf(stream: Stream): AsyncGenerator<Uint8Array, void> {
+  let chunks: Uint8Array[] = [];
+  let waitingBytes = 0;
+  let wake = (): void => {};
+  const take = ({ data }: StreamMessageEvent): void => {
+    const bytes = data.subarray();
+    // Sockets return Buffers, whose `slice` copies nothing; the parts that are read here may be kept for
+    // longer than the rest.
+    const chunk = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+    chunks.push(chunk);
+    waitingBytes += chunk.length;
+    if (waitingBytes >= readAheadBytes && stream.readStatus === 'readable') stream.pause();
+    wake();
+  };
+  const wakeUp = (): void => wake();
+  stream.addEventListener('message', take);
+  stream.addEventListener('end', wakeUp);
+  stream.addEventListener('close', wakeUp);
+  try {
+    for (;;) {
+      if (chunks.length === 0) resume(stream);
+      if (chunks.length === 0) {
+        if (isOver(stream)) return;
+        await new Promise<void>((resolve) => (wake = resolve));
+      }
+      const ready = chunks;
+      chunks = [];
+      waitingBytes = 0;
+      for (const chunk of ready) {
+        if (stream.status === 'aborted') return;
+        yield chunk;
+      }
+    }
+  } finally {
+    stream.removeEventListener('message', take);
+    stream.removeEventListener('end', wakeUp);
+    stream.removeEventListener('close', wakeUp);
+  }
+}
+
+function isOver(stream: Stream): boolean {
+  const isClosed = stream.status === 'closed' || stream.status === 'reset';
+  return stream.status === 'aborted' || stream.readableEnded || (isClosed && stream.readBufferLength === 0);
+}
+
+/** Resumes a paused stream. */
+export function resume(stream: Stream): void {
+  if (stream.readStatus !== 'paused') return;
+  try {
+    stream.resume();
+  } catch {
+    // libp2p first emits the waiting bytes, and then tries to notify a peer that may be gone already.
+  }
+}
+
+/** The byte arrays of a stream, without an incomplete last one. Throws `PieceTooLong`. */
+export async function* piecesOf(stream: Stream, lengthMax: number): AsyncGenerator<Uint8Array, void> {
+  let parts: Uint8Array[] = [];
+  let partsBytes = 0;
+  /** The number of bytes that must be there before parsing can continue: a length, or a whole frame. */
+  let awaitedBytes = headBytes;
+  for await (const chunk of chunksOf(stream)) {
+    parts.push(chunk);
+    partsBytes += chunk.length;
+    if (partsBytes < awaitedBytes) continue;
+    const bytes = parts.length === 1 ? chunk : concatBytes(...parts);
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    let offset = 0;
+    for (;;) {
+      awaitedBytes = headBytes;
+      if (bytes.length - offset < headBytes) break;
+      const length = view.getUint32(offset);
+      if (length > lengthMax) throw new PieceTooLong(length, lengthMax);
+      awaitedBytes += length;
+      if (bytes.length - offset < awaitedBytes) break;
+      yield bytes.subarray(offset + headBytes, offset + awaitedBytes);
+      offset += awaitedBytes;
+    }
+    parts = [bytes.subarray(offset)];
+    partsBytes = bytes.length - offset;
+  }
+}

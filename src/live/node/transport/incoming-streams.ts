@@ -1,0 +1,96 @@
+/** Handles the streams that peers open: frames, and several kinds of requests. */
+import { multicodec as upgradeStreamName } from '@libp2p/dcutr';
+import type { Connection, Libp2p, Stream } from '@libp2p/interface';
+import type { Value } from '../../../kernel/codec.ts';
+import { blobsAtOnceMax, blobStreamName } from './blob-exchange.ts';
+import type { BlobExchange } from './blob-exchange.ts';
+import { directoryStreamName } from './directory.ts';
+import type { Directory } from './directory.ts';
+import type { Link } from './link.ts';
+import type { SpokenProtocol, TransportLimits } from './options.ts';
+import { answerPulse, pulseStreamName } from './pulse.ts';
+import type { HolePunching } from './hole-punching.ts';
+import { answer } from './questions.ts';
+import type { Reply } from './questions.ts';
+import { reachStreamName } from './reach.ts';
+import type { Reach } from './reach.ts';
+import { settingsGate, settingsStreamName } from './settings.ts';
+import type { SettingsExchange } from './settings.ts';
+import { streamNameOf, versionAskedFor, versionsStreamName } from './versions.ts';
+import { clockStreamName } from './wall-clock.ts';
+
+/** A peer that shuts down gracefully sends this after its last frame. */
+export const goodbyeStreamName = '/orrery/goodbye/1';
+
+/** Streams of one protocol that a peer may have open. One stream of frames may end while the next one begins. */
+const frameStreamsMax = 2;
+const questionStreamsMax = 2 * blobsAtOnceMax;
+
+export interface IncomingStreamsParts {
+  readonly node: Libp2p;
+  readonly protocols: readonly SpokenProtocol[];
+  readonly settings?: SettingsExchange | undefined;
+  readonly limits: TransportLimits;
+  readonly blobs: BlobExchange;
+  readonly directory: Directory;
+  readonly reach: Reach;
+  readonly punching: HolePunching | undefined;
+  /** ms since 1970. */
+  readonly wallClock: () => number;
+  /** The link of a connection. The connection gater admits no connection without one. */
+  linkOf(connection: Connection): Link | undefined;
+}
+
+export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
+  const { node, protocols, settings, limits, blobs, directory, reach, punching, wallClock, linkOf } = parts;
+  type Handler = (stream: Stream, link: Link, connection: Connection) => void | Promise<void>;
+  const handle = (streamName: string, maxInboundStreams: number, handler: Handler): Promise<void> =>
+    node.handle(
+      streamName,
+      async (stream, connection) => {
+        const link = linkOf(connection);
+        if (link === undefined) return stream.abort(new Error('the peer is not in the roster'));
+        await link.pace();
+        await handler(stream, link, connection);
+      },
+      { maxInboundStreams, runOnLimitedConnection: true },
+    );
+  const reply = (streamName: string, replyTo: (question: Value | undefined, link: Link, connection: Connection) => ReturnType<Reply>) =>
+    handle(streamName, questionStreamsMax, (stream, link, connection) =>
+      answer(stream, limits.questionTimeoutMs, (question) => replyTo(question, link, connection)));
+
+  const admits = settings && settingsGate(settings, limits.questionTimeoutMs);
+  for (const protocol of protocols) {
+    await handle(streamNameOf(protocol), frameStreamsMax, async (stream, link, connection) => {
+      if (admits === undefined || await admits(link.peerId, connection)) link.accept(protocol.name, stream, connection);
+      else stream.abort(new Error('the settings of the peer do not fit'));
+    });
+  }
+  if (settings !== undefined) {
+    await reply(settingsStreamName, async (question, link) => {
+      // A node that is ignored gets no frames, and would not learn the reason otherwise.
+      if (question !== undefined) await settings.accepts(link.peerId, question);
+      return settings.own();
+    });
+  }
+  await handle(pulseStreamName, frameStreamsMax, (stream, link, connection) => answerPulse(stream, () => link.heard(connection)));
+  await handle(blobStreamName, questionStreamsMax, (stream, link, connection) =>
+    blobs.answer(stream, connection, (ref, gone) => link.grants(ref, gone)));
+  await reply(directoryStreamName, (question, _link, connection) => directory.reply(question, connection.remotePeer));
+  await reply(versionsStreamName, (question, link) => {
+    const asked = versionAskedFor(question, protocols);
+    if (asked === undefined) return null;
+    link.turnAway('version');
+    link.speaksOther(asked);
+    return asked.ours.version;
+  });
+  await reply(goodbyeStreamName, (_question, link, connection) => {
+    link.peerLeaves(connection);
+    return null;
+  });
+  await reply(clockStreamName, wallClock);
+  if (punching !== undefined) {
+    await handle(upgradeStreamName, frameStreamsMax, (stream, _link, connection) => punching.answer(stream, connection));
+  }
+  await reply(reachStreamName, (question, _link, connection) => reach.reply(question, connection.remotePeer));
+}

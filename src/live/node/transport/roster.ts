@@ -1,0 +1,49 @@
+/**
+ * Maps names of nodes to the libp2p peer ids that follow from their keys, and back.
+ *
+ * An Ed25519 peer id contains the whole key, so the peer that proves it in the handshake is the node with
+ * that key, and no frame can claim another sender.
+ */
+import { publicKeyFromRaw } from '@libp2p/crypto/keys';
+import type { PeerId } from '@libp2p/interface';
+import { peerIdFromPublicKey } from '@libp2p/peer-id';
+import { toHex } from '../../../kernel/bytes.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Peer } from './transport.ts';
+
+export interface KnownPeer extends Peer {
+  readonly peerId: PeerId;
+  /** How many places after this node the peer comes in the list of peers, wrapping around at the end. */
+  readonly rank: number;
+}
+
+export class Roster {
+  readonly #byPeerId = new Map<string, KnownPeer>();
+  readonly #byBytes = new Map<string, PeerId>();
+
+  /** `self` may be among the peers, as in lists that all nodes share, and is left out. */
+  constructor(self: NodeId, peers: readonly Peer[]) {
+    const own = peers.findIndex(({ id }) => id === self);
+    for (const [index, peer] of peers.entries()) {
+      if (index === own) continue;
+      const rank = (index - own + peers.length) % peers.length;
+      const known: KnownPeer = { ...peer, rank, peerId: peerIdFromPublicKey(publicKeyFromRaw(peer.publicKey)) };
+      this.#byPeerId.set(known.peerId.toString(), known);
+      this.#byBytes.set(toHex(known.peerId.toMultihash().bytes), known.peerId);
+    }
+  }
+
+  /** The node with the key of a peer id; undefined for unknown keys. */
+  nodeOf(peerId: PeerId | string): NodeId | undefined {
+    return this.#byPeerId.get(peerId.toString())?.id;
+  }
+
+  /** The peer id with the given bytes; undefined for unknown keys. */
+  peerIdOf(bytes: Uint8Array): PeerId | undefined {
+    return this.#byBytes.get(toHex(bytes));
+  }
+
+  peers(): Iterable<KnownPeer> {
+    return this.#byPeerId.values();
+  }
+}

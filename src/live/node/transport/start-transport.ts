@@ -1,0 +1,239 @@
+/** Starts the transport of one live node, over libp2p. */
+import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
+import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
+import type { Frame } from '../../../host/frames.ts';
+import { Guard } from '../../../host/guard.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { inIdOrder } from '../../../kernel/ids.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Clock } from '../../../kernel/token-bucket.ts';
+import { ProxyDialer } from '../proxy/proxy-dialer.ts';
+import { BlobExchange } from './blob-exchange.ts';
+import { Bootstraps } from './bootstraps.ts';
+import { Directory } from './directory.ts';
+import { connectionGaterOf, hostOf } from './connection-gater.ts';
+import { goodbyeStreamName, takeStreams } from './incoming-streams.ts';
+import { createNode } from './libp2p-node.ts';
+import type { OwnServices } from './libp2p-node.ts';
+import { Link } from './link.ts';
+import type { LinkParts } from './link.ts';
+import { defaultLimits, proxyLimits } from './options.ts';
+import type { TransportLimits, TransportOptions } from './options.ts';
+import { ask } from './questions.ts';
+import { Reach } from './reach.ts';
+import { Roster } from './roster.ts';
+import { SharedPorts } from './shared-ports.ts';
+import { Stillness } from './stillness.ts';
+import { hushable } from './transport.ts';
+import type { HushedEvents, Transport } from './transport.ts';
+import { Turns } from './turns.ts';
+import { aheadMsOf } from './wall-clock.ts';
+
+interface Parts extends LinkParts {
+  readonly options: TransportOptions;
+  readonly roster: Roster;
+  readonly events: HushedEvents;
+  readonly life: AbortController;
+  readonly ports: SharedPorts | undefined;
+}
+
+/**
+ * Transports of this process that are closing, by their listen addresses. libp2p's memory transport frees an
+ * address some time after `stop` was called, and a second call of `stop` resolves before that.
+ */
+const leaving = new Map<string, Promise<void>>();
+
+class Libp2pTransport implements Transport {
+  readonly #parts: Parts;
+  readonly #links = new Map<NodeId, Link>();
+  readonly #blobs: BlobExchange;
+  readonly #bootstraps: Bootstraps;
+  readonly #reach: Reach;
+  #stopped: Promise<void> | undefined;
+
+  constructor(parts: Parts) {
+    const { options, limits, roster, node, directory } = parts;
+    this.#reach = new Reach({ ...parts, hear: options.reach });
+    this.#parts = parts;
+    for (const peer of roster.peers()) this.#links.set(peer.id, new Link(peer, parts));
+    this.#blobs = new BlobExchange({
+      blobs: options.blobs, limits,
+      connectionTo: (peer) => this.#connectionTo(peer),
+      progressed: (connection) => this.#linkOf(connection)?.progressed(connection),
+    });
+    this.#bootstraps = new Bootstraps({ node, directory, limits, log: parts.log });
+  }
+
+  /** Accepts streams and connections from now on. */
+  async listen(): Promise<void> {
+    const { node, options, limits, directory, punching } = this.#parts;
+    const linkOf = (connection: Connection): Link | undefined => this.#linkOf(connection);
+    const wallClock = options.wallClock?.now ?? Date.now;
+    const [blobs, reach] = [this.#blobs, this.#reach];
+    const { protocols, settings } = options;
+    await takeStreams({ node, protocols, settings, limits, blobs, directory, reach, punching, wallClock, linkOf });
+    node.addEventListener('connection:open', ({ detail }) => {
+      reach.opened(detail);
+      if (reach.isTrial(detail)) return;
+      this.#linkOf(detail)?.opened(detail);
+      void this.#compareClocks(detail);
+    });
+    // A relay that was found gives this node one more address.
+    node.addEventListener('self:peer:update', () => void directory.tellNews());
+    await node.start();
+    this.#bootstraps.start(options.bootstrap ?? []);
+    void reach.watch();
+  }
+
+  async #compareClocks(connection: Connection): Promise<void> {
+    const { options: { wallClock }, roster, limits } = this.#parts;
+    const peer = roster.nodeOf(connection.remotePeer);
+    if (wallClock === undefined || peer === undefined) return;
+    const aheadMs = await aheadMsOf(connection, wallClock.now, limits.questionTimeoutMs);
+    if (aheadMs !== undefined) wallClock.compared(peer, aheadMs);
+  }
+
+  streamOpened(remotePeer: PeerId): void {
+    this.#linkOf({ remotePeer })?.streamOpened();
+  }
+
+  #linkOf({ remotePeer }: Pick<Connection, 'remotePeer'>): Link | undefined {
+    const node = this.#parts.roster.nodeOf(remotePeer);
+    return node === undefined ? undefined : this.#links.get(node);
+  }
+
+  async #connectionTo(peer: NodeId): Promise<Connection | undefined> {
+    const link = this.#links.get(peer);
+    await link?.connect();
+    return link?.connection;
+  }
+
+  get addresses(): readonly string[] {
+    return this.#parts.node.getMultiaddrs().map(String);
+  }
+
+  get connected(): readonly NodeId[] {
+    return inIdOrder([...this.#links].filter(([, { isUp }]) => isUp).map(([node]) => node));
+  }
+
+  get relayed(): readonly NodeId[] {
+    return inIdOrder([...this.#links].filter(([, { isRelayed }]) => isRelayed).map(([node]) => node));
+  }
+
+  send(frame: Frame): void {
+    const { events, protocols } = this.#parts;
+    const link = this.#links.get(frame.to);
+    if (link === undefined) return events.refused(frame, 'unknownPeer');
+    if (!protocols.has(frame.protocol)) return events.refused(frame, 'unknownProtocol');
+    link.send(frame);
+  }
+
+  fetch(peer: NodeId, blobs: readonly BlobRef[]): Promise<void> {
+    return this.#blobs.fetch(peer, blobs);
+  }
+
+  async blame(peer: NodeId, reason: string, gone: AbortSignal): Promise<void> {
+    await this.#links.get(peer)?.blame(reason, gone);
+  }
+
+  disconnect(peer: NodeId): void {
+    this.#links.get(peer)?.disconnect('broken');
+  }
+
+  pause(): void {
+    this.#parts.stillness.begin();
+  }
+
+  resume(): void {
+    this.#parts.stillness.end();
+  }
+
+  close(): Promise<void> {
+    return this.#leave(this.#sayGoodbye());
+  }
+
+  async #sayGoodbye(): Promise<void> {
+    const { limits } = this.#parts;
+    this.resume(); // A paused node cannot send a goodbye.
+    this.#bootstraps.stop();
+    const late = AbortSignal.timeout(limits.closeTimeoutMs);
+    const isLate = new Promise<void>((resolve) => late.addEventListener('abort', () => resolve(), { once: true }));
+    const farewells = [...this.#links.values()].map(async (link) => {
+      await link.finish();
+      // A peer that has gone already needs no goodbye.
+      if (link.connection !== undefined) await ask(link.connection, goodbyeStreamName, null, late).catch(() => {});
+    });
+    await Promise.race([Promise.all(farewells), isLate]);
+    await this.#stop();
+  }
+
+  abort(): Promise<void> {
+    this.#parts.events.hush();
+    this.#bootstraps.stop();
+    for (const connection of this.#parts.node.getConnections()) connection.abort(new Error('this node is gone'));
+    return this.#leave(this.#stop());
+  }
+
+  #stop(): Promise<void> {
+    const { node, events, life } = this.#parts;
+    events.hush();
+    life.abort();
+    return this.#stopped ??= Promise.resolve(node.stop());
+  }
+
+  /** Makes the next transport at these addresses wait until this one is closed. */
+  async #leave(gone: Promise<void>): Promise<void> {
+    const { listen } = this.#parts.options;
+    const over = gone.catch(() => {}); // The caller that closes this transport gets the error.
+    for (const address of listen) leaving.set(address, over);
+    try {
+      await gone;
+    } finally {
+      for (const address of listen) if (leaving.get(address) === over) leaving.delete(address);
+    }
+  }
+}
+
+function guardOf({ peers, relaying }: TransportOptions, roster: Roster, limits: TransportLimits, now: Clock): Guard {
+  // Through a relay, a node may open a circuit to every peer at once, and each circuit is a stream.
+  const burst = limits.streamsOfPeer.burst + (relaying === undefined ? 0 : 2 * peers.length);
+  const guard = new Guard({ ...limits, streamsOfPeer: { ...limits.streamsOfPeer, burst } }, peers.length, now);
+  for (const { id, addresses } of roster.peers()) {
+    const host = addresses.map(hostOf).find((one) => one !== undefined);
+    if (host !== undefined) guard.locate(id, host);
+  }
+  return guard;
+}
+
+/** Starts to listen; it connects to a peer when a frame is sent to it. */
+export async function startTransport(options: TransportOptions): Promise<Transport> {
+  const { mayTalk = () => true, now = () => performance.now(), log = () => {} } = options;
+  await Promise.all(options.listen.map((address) => leaving.get(address)));
+  const hasProxy = options.proxy !== undefined;
+  const limits: TransportLimits = { ...defaultLimits, ...(hasProxy ? proxyLimits : {}), ...options.limits };
+  const roster = new Roster(options.id, options.peers);
+  const events = hushable(options.events);
+  const key = await generateKeyPairFromSeed('Ed25519', options.secret);
+  const stillness = new Stillness();
+  const guard = guardOf(options, roster, limits, now);
+  const gater = connectionGaterOf({ roster, events, guard, mayTalk, stillness });
+  const directory: Directory = new Directory({ key, roster, limits, wallClock: options.wallClock?.now ?? Date.now, node: () => node });
+  const ports = options.relaying?.isServed === true && !hasProxy ? new SharedPorts() : undefined;
+  const count = (reason: string): void => events.turnedAway(reason, undefined);
+  // libp2p gives one address half the time of a dial, and a silent proxy must be noticed before that.
+  const proxy = options.proxy && new ProxyDialer(options.proxy, { timeoutMs: limits.dialTimeoutMs / 3, count, log });
+  const life = new AbortController();
+  const over = life.signal;
+  const node: Libp2p<OwnServices> = await createNode(options, {
+    key, gater, routing: directory.routing, limits, ports, proxy, over, streamOpened: (peer) => transport.streamOpened(peer),
+  });
+  const protocols = new Map(options.protocols.map((protocol) => [protocol.name, protocol]));
+  const { punching } = node.services;
+  const turns = new Turns(limits.dialsMax);
+  const transport: Libp2pTransport = new Libp2pTransport({
+    options, limits, roster, events, node, directory, protocols, now, log, life, over, ports, punching, turns, stillness, hasProxy, guard,
+    mayTalk: (peer) => !stillness.isStill && mayTalk(peer) && !guard.isGreylisted(peer),
+  });
+  await transport.listen();
+  return transport;
+}

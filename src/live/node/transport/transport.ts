@@ -1,0 +1,104 @@
+/**
+ * The interface between a live node and the transport of its frames.
+ *
+ * One node has one transport. It knows peers by name and key: the peer that proves a key on a connection is
+ * the node with that key, so a frame need not name its sender. Frames of one sender and protocol arrive in
+ * the order in which they were sent. When a connection breaks, an unknown number of the last frames is lost,
+ * and they are not sent again. A transport does not deal with actors, faults and records.
+ */
+import type { Frame } from '../../../host/frames.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
+
+/** A node as others know it. */
+export interface Peer extends NodeKey {
+  /** Multiaddrs that are known in advance; often none, and then they are looked up. */
+  readonly addresses: readonly string[];
+}
+
+/** A received frame. Its `bytes` are unchecked. */
+export interface ArrivedFrame extends Pick<Frame, 'from' | 'incarnation' | 'protocol' | 'key' | 'occurrence' | 'bytes' | 'signature'> {
+  /** The number of the input that caused it, in the sender's journal. */
+  readonly cause: number;
+}
+
+export interface Transport {
+  /** Multiaddrs, with this node's peer id, under which others reach it. */
+  readonly addresses: readonly string[];
+  /** Peers with a connection to this node. */
+  readonly connected: readonly NodeId[];
+  /** Those of them whose connection leads through a relay. */
+  readonly relayed: readonly NodeId[];
+  /** Sends a frame to a peer, and connects first where necessary. Never throws. */
+  send(frame: Frame): void;
+  /**
+   * Fetches the blobs that a peer named into the store, which checks their digests. Rejects with
+   * `BlobsMissing` where the peer no longer has them, is gone, or takes too long.
+   */
+  fetch(peer: NodeId, blobs: readonly BlobRef[]): Promise<void>;
+  /** The host has refused a frame of a peer. Resolves when the next one may be checked, or the link is `gone`. */
+  blame?(peer: NodeId, reason: string, gone: AbortSignal): Promise<void>;
+  /** Aborts the connection to a peer; frames in transit are lost, and both ends get `linkDown`. */
+  disconnect(peer: NodeId): void;
+  /** Acts like a stopped process: peers get no handshake and no answer, and the data that they send waits. */
+  pause(): void;
+  resume(): void;
+  /** Sends the waiting frames, for a few seconds at most, and closes gracefully. */
+  close(): Promise<void>;
+  /** Drops every connection, as the end of the process would. */
+  abort(): Promise<void>;
+}
+
+/** The events that a transport reports to its node. */
+export interface TransportEvents {
+  /**
+   * A frame was received. The next one of this sender and protocol follows when the promise has settled,
+   * unless it is urgent.
+   */
+  arrived(frame: ArrivedFrame, gone: AbortSignal): Promise<void>;
+  /** Whether a frame may pass others of its protocol that wait for their blobs; without this function no frame may. */
+  isUrgent?(frame: ArrivedFrame): boolean;
+  /** There is a connection to a peer, dialed by either side. */
+  linkUp(peer: NodeId): void;
+  /**
+   * A connection has ended: `closed` by a peer that shut down gracefully, `reset` by one that did not, `broken` by
+   * `disconnect`, `keepAlive` or `stalled` when the peer was silent or read nothing, `replaced` when it
+   * reconnected first. Or no connection could be made for a waiting frame: `refused`, `unreachable`,
+   * `timeout`. The simulator uses the same terms; `version` is an additional one, for a peer with another
+   * major version of a protocol.
+   */
+  linkDown(peer: NodeId, reason: string): void;
+  /**
+   * A frame was not accepted: `queueFull`, `unknownPeer`, or `unknownProtocol` where this node does not speak
+   * the protocol.
+   */
+  refused(frame: Frame, reason: string): void;
+  /**
+   * A connection or frame was rejected. Connections: a key that is not in the roster (`stranger`), no proof
+   * of a key in time (`handshake`). From a peer: `malformed` or `tooLarge` frames, another `version`. From
+   * either, more than its rate allows (`flood`), or too many offences (`greylisted`). A handshake that
+   * made room for another is `evicted`. Failures of a proxy are counted here too (`ProxyFailure`).
+   */
+  turnedAway(reason: string, peer: NodeId | undefined): void;
+}
+
+/** Whether there may be a connection to a peer now: a partition forbids it, in both directions. */
+export type MayTalk = (peer: NodeId) => boolean;
+
+/** Transport events that can be muted, so that a node that has stopped or died receives no more. */
+export interface HushedEvents extends TransportEvents {
+  hush(): void;
+}
+
+export function hushable(events: TransportEvents): HushedEvents {
+  let isHushed = false;
+  return {
+    arrived: (frame, gone) => (isHushed ? Promise.resolve() : events.arrived(frame, gone)),
+    isUrgent: (frame) => events.isUrgent?.(frame) === true,
+    linkUp: (peer) => void (isHushed || events.linkUp(peer)),
+    linkDown: (peer, reason) => void (isHushed || events.linkDown(peer, reason)),
+    refused: (frame, reason) => void (isHushed || events.refused(frame, reason)),
+    turnedAway: (reason, peer) => void (isHushed || events.turnedAway(reason, peer)),
+    hush: () => void (isHushed = true),
+  };
+}

@@ -1,0 +1,46 @@
+/** Lists the settings of a scenario that a live world cannot apply, so that it is refused instead of run without them. */
+import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
+import type { RoleDefinition } from '../../actors/define.ts';
+import { faultWords } from '../../faults/naming.ts';
+import { faultKindOf } from '../../faults/registry.ts';
+import type { Loaded } from '../../scenario/load.ts';
+import type { Problem } from '../../scenario/problems.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+
+/** The reasons why a scenario cannot run in its live world, one sentence each; none where it can. */
+export function liveRefusals(
+  { world, faults, reseed, wrap, nodes: cast, weather }: ResolvedScenario,
+  adversaries: ReadonlyMap<string, AdversaryDefinition>,
+  roles: ReadonlyMap<string, RoleDefinition> = new Map(),
+): string[] {
+  const refusals = faults.flatMap((fault) => {
+    const why = faultKindOf(fault.effect).liveRefusal?.(fault.effect, world);
+    const advice = fault.drawn ? '. This fault was drawn by chaos: list only other kinds in chaos.kinds' : '';
+    return why === undefined ? [] : [`faults.${fault.id} (${faultWords(fault)}): ${why}${advice}`];
+  });
+  if (reseed.length > 0) refusals.push('reseed: randomness comes from the operating system here, and has no salt');
+  if (weather.radio !== undefined) refusals.push('radio: live nodes have no positions, radio links or batteries');
+  for (const { id, as, nodes } of wrap) {
+    if (nodes.length === 0 || adversaries.get(as)?.tap === 'own') continue;
+    refusals.push(`${id}: ${as} overhears what others send, and a live network encrypts every connection`);
+  }
+  for (const { name, proxies } of roles.values()) {
+    if (proxies !== undefined && (cast[name]?.length ?? 0) > 0) refusals.push(`nodes.${name}: live nodes use a real proxy, set by --proxy`);
+  }
+  return refusals.map((refusal) => `${refusal}. The world sim can do it.`);
+}
+
+/**
+ * The settings that no live world can apply, and the sections that `orrery run` accepts in every world, but that are
+ * unsafe on a real network. Faults are no obstacle, because a deployed node has no fault injector.
+ */
+export function deploymentProblems({ scenario, registry, place }: Extract<Loaded, { kind: 'loaded' }>): Problem[] {
+  const counts = Object.fromEntries(Object.entries(scenario.nodes).map(([role, { length }]) => [role, length]));
+  const unsafe = Object.entries(scenario.sections).flatMap(([key, section]) => {
+    const message = registry.sections.get(key)?.undeployable?.(section, counts);
+    return message === undefined ? [] : [{ ...place([key]), message }];
+  });
+  const refusals = liveRefusals({ ...scenario, world: 'tcp', faults: [] }, registry.adversaries, registry.roles);
+  const at = { file: place([]).at.file };
+  return [...refusals.map((message) => ({ at, path: '', message })), ...unsafe];
+}

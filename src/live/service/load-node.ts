@@ -1,0 +1,228 @@
+/**
+ * Loads everything that the lives of a node need, from its configuration: scenario, roster, data and keys are
+ * read and checked against each other. Errors are returned as problems, before the node listens.
+ */
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { SystemDefinition } from '../../actors/system.ts';
+import type { NodeSpecification } from '../../host/node.ts';
+import { BlobStore } from '../../kernel/blobs.ts';
+import { concatBytes, equalBytes, toHex } from '../../kernel/bytes.ts';
+import { decode, encode } from '../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { parseNodeId } from '../../kernel/ids.ts';
+import { nodeFileNames } from '../node/storage/node-folder.ts';
+import { strangeAddresses } from '../node/strange-addresses.ts';
+import type { TransportOptions } from '../node/transport/options.ts';
+import type { Peer } from '../node/transport/transport.ts';
+import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
+import { gunzipData } from '../../platform/gunzip.ts';
+import { readMachine } from '../../platform/machine-device.ts';
+import { sha256Node } from '../../platform/sha256.ts';
+import { SectionRefused } from '../../protocols/define.ts';
+import { codeId, networkId, scenarioId } from '../../scenario/identity.ts';
+import { loadScenario } from '../../scenario/load.ts';
+import type { LoadRequest } from '../../scenario/load.ts';
+import { prepareSections } from '../../scenario/prepare.ts';
+import type { Problem } from '../../scenario/problems.ts';
+import { wordsWithoutPaths } from '../../scenario/registry.ts';
+import { ownRolesOf, roleFilesOf } from '../../scenario/role-files.ts';
+import type { OwnRole } from '../../scenario/role-files.ts';
+import { deploymentProblems } from './honoured.ts';
+import { attachedFor, castOf, wallClock } from './live-network.ts';
+import type { LiveNetwork } from './live-network.ts';
+import type { NodeConfiguration } from './node-configuration.ts';
+import { needsOf } from './node-needs.ts';
+import type { LoadedScenario } from './node-needs.ts';
+import { readSupplies } from './node-supplies.ts';
+import { readProxyFile } from './proxy-settings.ts';
+import { readRoster } from './roster.ts';
+import { readNetworkKey } from './secret-file.ts';
+import { workOf } from './work.ts';
+import type { Program } from '../../scenario/programs.ts';
+import { unappliedKeyNotes } from './unapplied-keys.ts';
+
+export interface LoadedNode {
+  readonly network: LiveNetwork;
+  readonly specification: NodeSpecification;
+  /** This node in the roster. */
+  readonly self: Peer;
+  /** Options of its transport besides names and keys. */
+  readonly transportOptions: Pick<TransportOptions, 'listen'> & Partial<TransportOptions>;
+  /** The scenario's own roles, for the threads that compute. */
+  readonly ownRoles: readonly OwnRole[];
+  readonly program: Program | undefined;
+  /** Whether the scenario has data that the node's role does not use. Such a node has nothing to train. */
+  readonly isWithoutData: boolean;
+  /** The id of the network, which is the same for all of its nodes, also where they run different code. */
+  readonly run: string;
+  /** The id of the code, including the scenario's own roles. */
+  readonly code: string;
+  /** Information for the user that is not an error, one sentence each. */
+  readonly notes: readonly string[];
+}
+
+export type NodeLoaded =
+  | { readonly kind: 'loaded'; readonly node: LoadedNode }
+  | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
+
+export interface LoadNodeOptions extends Pick<LoadRequest, 'variables'> {
+  readonly systems: readonly SystemDefinition[];
+  /** The search path for data files, separated as in PATH. */
+  readonly dataFolders: string | undefined;
+}
+
+const refused = (...problems: readonly Problem[]): NodeLoaded => ({ kind: 'refused', problems });
+
+/** Reads the files that the configuration names, and prepares the node. */
+export async function loadNode(configuration: NodeConfiguration, options: LoadNodeOptions): Promise<NodeLoaded> {
+  const { systems, dataFolders, variables } = options;
+  const { scenario: file, set, seed, roster, id } = configuration;
+  const loaded = await loadScenario({ file, overrides: set, systems, variables, ...(seed === undefined ? {} : { seed }) });
+  if (loaded.kind === 'refused') return loaded;
+  const { scenario, registry, place } = loaded;
+  const problems = deploymentProblems(loaded);
+  const read = await readRoster(roster, scenario.nodes);
+  if (read.kind === 'refused') problems.push(...read.problems);
+  const data = await readSupplies(loaded, id, { file, dataFolders });
+  if (data.kind === 'refused') problems.push(...data.problems);
+  const { role: asker } = workOf(registry.systems).asker;
+  if (configuration.start === 'demand' && (parseNodeId(id)?.role !== asker || registry.own.has(asker))) {
+    const who = asker === ''
+      ? 'no node of this network can be asked to begin'
+      : `only a ${asker} can be asked to begin, and ${id} is not one`;
+    problems.push({ at: { file: 'start' }, path: '', message: `${who}: leave it out` });
+  }
+  const transportOptions = transportOptionsOf(configuration, problems);
+  if (read.kind === 'refused' || data.kind === 'refused' || problems.length > 0) return refused(...problems);
+  const [stranger] = strangeAddresses(transportOptions.bootstrap ?? [], read.peers);
+  if (stranger !== undefined) {
+    const message = `the peer id at the end of ${stranger} belongs to no node of ${roster}: correct it, or leave it out`;
+    return refused({ at: { file: 'bootstrap' }, path: '', message });
+  }
+  const self = read.peers.find((peer) => peer.id === id);
+  if (self === undefined) return refused({ at: { file: roster }, path: 'nodes', message: `has no ${id}, the id of this node` });
+  try {
+    const prepared = sectionsOf({ ...loaded, registry: data.registry }, configuration, data.files);
+    const casting = { ...prepared, scenario, registry: data.registry, peers: read.peers };
+    const attached = attachedFor(casting, [id], data.files);
+    const network: LiveNetwork = { ...casting, attached, medium: 'tcp', now: wallClock(), code: codeId() };
+    const specification = castOf(network).get(id)!;
+    const unfit = await whyUnfit(loaded, specification);
+    if (unfit !== null) return refused({ at: { file }, path: '', message: unfit });
+    const notes = [...loaded.notes, ...data.notes, ...unappliedKeyNotes(loaded, 'deployment')];
+    const run = networkId(wordsWithoutPaths(loaded.words, registry), scenario.seed, read.peers);
+    const code = codeId(roleFilesOf(scenario, file)).slice(0, 12);
+    const [ownRoles, program] = [ownRolesOf(scenario, file), data.program];
+    const node = { network, specification, self, transportOptions, ownRoles, program, run, code, notes };
+    return { kind: 'loaded', node: { ...node, isWithoutData: needsOf(loaded, id).some(({ isUsed }) => !isUsed) } };
+  } catch (error) {
+    if (error instanceof SectionRefused) return refused({ ...place(error.path), message: error.message });
+    throw error;
+  }
+}
+
+async function whyUnfit({ scenario }: LoadedScenario, { id, role, config }: NodeSpecification): Promise<string | null> {
+  if (role.whyUnfit === undefined) return null;
+  const stated = scenario.weather.devices?.find(({ nodes }) => nodes.includes(id))?.model.memoryBytes ?? Infinity;
+  const memoryBytes = Math.min(stated, (await readMachine()).memoryBytes ?? Infinity);
+  return role.whyUnfit(config, id, memoryBytes === Infinity ? null : memoryBytes);
+}
+
+/**
+ * Options of the transport. Every node can dial others through a relay, because it is not known which nodes
+ * need one.
+ */
+function transportOptionsOf(configuration: NodeConfiguration, problems: Problem[]): LoadedNode['transportOptions'] {
+  const { listen, announce, bootstrap, networkKey, relay, proxyFile } = configuration;
+  const proxy = proxyFile === undefined ? configuration.proxy : readProxyFile(proxyFile, problems);
+  const relaying = { serves: relay === 'serve', isServed: relay === 'use' };
+  const transportOptions = { listen, announce, bootstrap, relaying, ...(proxy === undefined ? {} : { proxy }) };
+  if (networkKey === undefined) return transportOptions;
+  const read = readNetworkKey(networkKey);
+  if (read.kind === 'read') return { ...transportOptions, networkKey: read.key };
+  problems.push(read.problem);
+  return transportOptions;
+}
+
+const digestsOf = (files: ReadonlyMap<string, Uint8Array>): Record<string, string> =>
+  Object.fromEntries([...files].map(([name, bytes]) => [name, toHex(sha256Node(bytes))]));
+
+function sectionsOf(
+  { scenario, registry }: LoadedScenario,
+  { scenario: file, data: folder }: NodeConfiguration,
+  files: ReadonlyMap<string, Uint8Array>,
+): PreparedSections {
+  const key = `${codeId()} ${scenarioId(scenario, roleFilesOf(scenario, file), digestsOf(files))}`;
+  return preparedSections(folder, key, (blobs) => prepareSections(scenario, registry, { files, gunzip: gunzipData }, blobs));
+}
+
+// Caches a scenario's prepared sections in a node's folder: generating a data set takes longer than everything
+// else that a node does before it listens.
+//
+// The file is only a cache. One from other code or another scenario, or a damaged one, is made again, and a
+// folder that cannot be written only costs time.
+
+export interface PreparedSections {
+  readonly sections: Readonly<Record<string, ValueMap>>;
+  /** The blobs that the sections name. */
+  readonly shared: BlobStore;
+}
+
+interface Content {
+  readonly key: string;
+  readonly sections: PreparedSections['sections'];
+  readonly blobs: readonly Uint8Array[];
+}
+
+export const preparedFileName = 'prepared.cbor';
+
+const digestBytes = 32;
+
+/**
+ * The sections from the cache, where they were made under the same key; otherwise `prepare` makes them, and
+ * they are cached.
+ */
+export function preparedSections(
+  folder: string,
+  key: string,
+  prepare: (blobs: BlobStore) => PreparedSections['sections'],
+): PreparedSections {
+  const file = join(folder, preparedFileName);
+  const shared = new BlobStore(sha256Node);
+  const kept = readKept(file, key);
+  if (kept !== undefined) {
+    for (const bytes of kept.blobs) shared.put(new Uint8Array(bytes));
+    return { sections: kept.sections, shared };
+  }
+  const sections = prepare(shared);
+  keep(file, folder, { key, sections, blobs: shared.save() as readonly Uint8Array[] });
+  return { sections, shared };
+}
+
+function readKept(file: string, key: string): Content | undefined {
+  let bytes: Uint8Array;
+  try {
+    bytes = readFileSync(file);
+  } catch {
+    return undefined; // With an unreadable cache the sections are made again.
+  }
+  const content = bytes.subarray(digestBytes);
+  if (!equalBytes(sha256Node(content), bytes.subarray(0, digestBytes))) return undefined;
+  const kept = decode(content) as unknown as Content | undefined;
+  return kept?.key === key ? kept : undefined;
+}
+
+/** Writes a temporary file and renames it. If two processes write at once, the digest detects a mixture. */
+function keep(file: string, folder: string, content: Content): void {
+  const bytes = encode(content as unknown as Value);
+  const unfinished = `${file}.unfinished`;
+  try {
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    keepFolderOutOfGit(folder, nodeFileNames);
+    writeFileSync(unfinished, concatBytes(sha256Node(bytes), bytes), { mode: 0o600 });
+    renameSync(unfinished, file);
+  } catch {
+    rmSync(unfinished, { force: true }); // Opening the node's folder reports the cause later.
+  }
+}

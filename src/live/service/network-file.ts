@@ -1,0 +1,74 @@
+/**
+ * Stores a live network in a file for the processes that host its nodes. It is prepared only once, since
+ * generating a data set takes longer than everything else that a node does before it listens.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { SystemDefinition } from '../../actors/system.ts';
+import { present } from '../../kernel/assert.ts';
+import { BlobStore } from '../../kernel/blobs.ts';
+import type { BlobRef } from '../../kernel/blobs.ts';
+import { decode, encode } from '../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { temporaryPlace } from '../../platform/guard.ts';
+import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { loadScenario } from '../../scenario/load.ts';
+import { problemText } from '../../scenario/problems.ts';
+import { sha256Node } from '../../platform/sha256.ts';
+import { runClock, startingBlobsOf } from './live-network.ts';
+import type { LiveNetwork } from './live-network.ts';
+
+interface NetworkInFile {
+  /** The path of the resolved scenario. */
+  readonly scenario: string;
+  readonly sections: Readonly<Record<string, ValueMap>>;
+  readonly blobs: readonly Uint8Array[];
+  readonly peers: readonly { readonly id: NodeId; readonly publicKey: Uint8Array; readonly addresses: readonly string[] }[];
+  /** The start of the run on the machine's monotonic clock, in ns. */
+  readonly originNs: string;
+  readonly code: string;
+  readonly webGpu: readonly NodeId[];
+  /** The folder with a file for each blob that some node starts with, so that only its process reads it. */
+  readonly attached: string | null;
+}
+
+/** Writes a network of the world `tcp`, whose resolved scenario has a file already. The result removes its temporary files. */
+export function writeNetwork(file: string, network: LiveNetwork, scenario: string, originNs: bigint): () => void {
+  const { sections, shared, peers, code, webGpu = [] } = network;
+  const blobs = shared.save() as readonly Uint8Array[];
+  const starting = new Map(peers.flatMap(({ id }) => startingBlobsOf(network, id)).map((ref) => [ref.blob, ref]));
+  const place = starting.size === 0 ? undefined : temporaryPlace('blobs');
+  for (const [name, ref] of starting) {
+    const path = join(place!.path, name);
+    orRefuse('write', path, () => writeFileSync(path, present(network.attached?.(ref), `the blob ${name}`)));
+  }
+  const attached = place?.path ?? null;
+  const content: NetworkInFile = { scenario, sections, blobs, peers, originNs: String(originNs), code, webGpu, attached };
+  writeFileSync(file, encode(content as unknown as Value), { mode: 0o600 });
+  return () => place?.remove();
+}
+
+export interface ReadNetwork {
+  readonly network: LiveNetwork;
+  /** The file of its scenario; the paths of its role files are relative to it. */
+  readonly scenarioFile: string;
+}
+
+/** Reads a network. Throws `FolderRefused` where its scenario is no longer valid. */
+export async function readNetwork(file: string, systems: readonly SystemDefinition[]): Promise<ReadNetwork> {
+  const content = decode(readFileSync(file)) as unknown as NetworkInFile;
+  const loaded = await loadScenario({ file: content.scenario, overrides: [], systems });
+  if (loaded.kind === 'refused') throw new FolderRefused(loaded.problems.map(problemText).join('\n'), content.scenario);
+  const { scenario, registry } = loaded;
+  const shared = new BlobStore(sha256Node);
+  for (const bytes of content.blobs) shared.put(new Uint8Array(bytes));
+  const { sections, peers, code, originNs, webGpu } = content;
+  const now = runClock(BigInt(originNs));
+  const attached = ({ blob }: BlobRef): Uint8Array | undefined => {
+    const bytes = content.attached === null ? undefined : readFileSync(join(content.attached, blob));
+    return bytes && new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+  };
+  const network: LiveNetwork = { scenario, registry, sections, shared, attached, peers, code, webGpu, now, medium: 'tcp' };
+  return { network, scenarioFile: content.scenario };
+}

@@ -1,0 +1,293 @@
+/**
+ * Runs a live node as a service of this process, until its actor has finished or it is told to shut down.
+ *
+ * It has no fault injector, and its folder records what it does. A client can also be asked to start or stop
+ * a training. Actors get no operation for that: each request begins a new life of the client with that purpose.
+ */
+import type { WorkDefinition } from '../../actors/system.ts';
+import type { NodeSpecification } from '../../host/node.ts';
+import type { OperationOutcome } from '../../host/operations.ts';
+import type { BlobStore } from '../../kernel/blobs.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Placement } from '../../kernel/tasks.ts';
+import { webGpuNumerics } from '../../ml/backend.ts';
+import type { NodeFolder } from '../node/storage/node-folder.ts';
+import { unconducted } from '../node/host/orders.ts';
+import type { NodeReport } from '../node/host/orders.ts';
+import type { NodeWatcher } from '../node/host/watcher.ts';
+import type { SettingsExchange } from '../node/transport/settings.ts';
+import type { NodeStatus } from '../node/control/answers.ts';
+import { Accelerator } from '../../compute/webgpu/accelerator.ts';
+import { DeviceProcess } from '../../compute/webgpu/device-process.ts';
+import { computeThreads, runnersOfOneNode } from '../../compute/task-runners.ts';
+import { installNodeTripwires } from '../../platform/tripwires.ts';
+import { keepingBestModel } from './best-model.ts';
+import type { ClockWatch } from './clock-watch.ts';
+import { beginLife } from './life.ts';
+import type { Life } from './life.ts';
+import type { LoadedNode } from './load-node.ts';
+import { ModelKeeper } from './model-keeper.ts';
+import type { NodeConfiguration } from './node-configuration.ts';
+import type { NodeLog } from './node-log.ts';
+import { refusalOf } from './node-refused.ts';
+import type { ProvenanceKeeper } from './provenance-keeper.ts';
+import type { ReachWatch } from './reach-watch.ts';
+import { ProgramRunner } from '../../compute/program-runner.ts';
+
+export type LifeEnd = Pick<Extract<NodeReport, { kind: 'ended' }>, 'how' | 'words'>;
+
+export interface NodeServiceParts {
+  readonly configuration: NodeConfiguration;
+  readonly loaded: LoadedNode;
+  readonly work: WorkDefinition;
+  readonly log: NodeLog;
+  readonly watcher: NodeWatcher;
+  readonly clock: ClockWatch;
+  readonly reach: ReachWatch;
+  readonly keeper?: ProvenanceKeeper | undefined;
+}
+
+/** The purpose of a life. */
+type Purpose = 'takePart' | 'stopWork';
+
+export class NodeService {
+  readonly #parts: NodeServiceParts;
+  readonly #pool;
+  readonly #program: ProgramRunner;
+  readonly #accelerator: Accelerator | undefined;
+  readonly #runnerFor;
+  /** Must be among the watchers of the node. */
+  readonly models: ModelKeeper;
+  #phase: NodeStatus['phase'] = 'starting';
+  #states: readonly string[] = [];
+  #life: Life | undefined;
+  #beginning: Promise<Life> | undefined;
+  /** The purpose of the current life, and that of the next one. */
+  #purpose: Purpose | undefined;
+  #next: Purpose | undefined;
+  #wake: () => void = () => {};
+
+  constructor(parts: NodeServiceParts) {
+    installNodeTripwires();
+    this.#parts = parts;
+    // One thread: nodes that share a machine share its processors.
+    this.#pool = computeThreads(1, parts.loaded.ownRoles, true, Object.keys(parts.loaded.network.scenario.nodes));
+    this.#program = new ProgramRunner(parts.loaded.program);
+    const exact = this.#program.beside(runnersOfOneNode(this.#pool));
+    const data = { numerics: webGpuNumerics };
+    const logChange = (placement: Placement): void =>
+      parts.log.say('device' in placement ? 'info' : 'warn', `trains on ${placementWords(placement)}`, { data });
+    const trains = parts.configuration.accelerator !== undefined && !parts.loaded.isWithoutData;
+    this.#accelerator = trains ? new Accelerator(() => new DeviceProcess(), logChange) : undefined;
+    this.#runnerFor = (blobs: BlobStore) => this.#accelerator?.beside(exact(blobs), blobs) ?? exact(blobs);
+    const { loaded: { specification: { role }, network: { sections } }, configuration: { data: folder }, log } = parts;
+    this.models = new ModelKeeper({
+      role, sections, folder, log, named: (blob) => this.#life?.blobs.named(blob), provenance: parts.keeper?.provenance,
+    });
+  }
+
+  /** The fields of the status of a node that uses WebGPU. */
+  get acceleration(): Pick<NodeStatus, 'numerics' | 'trainsOn'> {
+    return this.#accelerator === undefined ? {} : { numerics: webGpuNumerics, trainsOn: placementWords(this.#accelerator.placement) };
+  }
+
+  get phase(): NodeStatus['phase'] {
+    return this.#phase;
+  }
+
+  /** The current states of the node's chart. */
+  get states(): readonly string[] {
+    return this.#states;
+  }
+
+  get mailboxSize(): number {
+    return this.#life?.node.mailboxSize ?? 0;
+  }
+
+  get addresses(): readonly string[] {
+    return this.#life?.node.endpoints?.addresses ?? [];
+  }
+
+  /** Peers whose connection leads through a relay. */
+  get relayed(): readonly NodeId[] {
+    return this.#life?.node.endpoints?.relayed ?? [];
+  }
+
+  /** Runs lives until the last one has ended; `signal` triggers a graceful shutdown. Throws `NodeRefused`. */
+  async serve(signal: AbortSignal): Promise<LifeEnd> {
+    const { start } = this.#parts.configuration;
+    const rests = start !== 'now';
+    if (start !== 'demand') this.#next = 'takePart';
+    try {
+      const { sections, registry } = this.#parts.loaded.network;
+      await this.#accelerator?.open(sections, registry).catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
+      for (;;) {
+        const purpose = await this.#asked(signal);
+        if (purpose === undefined) return { how: 'stopped', words: '' };
+        const end = await this.#live(purpose, signal);
+        const isOver = this.#next === undefined && !rests;
+        if (signal.aborted || end.how === 'crashed' || isOver) return end;
+      }
+    } finally {
+      this.#phase = 'ended';
+    }
+  }
+
+  /** Waits for the purpose of the next life; undefined when the node must shut down. */
+  async #asked(signal: AbortSignal): Promise<Purpose | undefined> {
+    if (this.#next === undefined && !signal.aborted) {
+      this.#phase = 'resting';
+      this.#parts.log.say('info', 'is idle until it is asked to start');
+      const { promise, resolve } = Promise.withResolvers<void>();
+      this.#wake = resolve;
+      signal.addEventListener('abort', this.#wake, { once: true });
+      await promise;
+      signal.removeEventListener('abort', this.#wake);
+    }
+    const next = this.#next;
+    this.#next = undefined;
+    return signal.aborted && this.#phase === 'resting' ? undefined : next;
+  }
+
+  async #live(purpose: Purpose, signal: AbortSignal): Promise<LifeEnd> {
+    this.#phase = 'starting';
+    this.#purpose = purpose;
+    const ended = Promise.withResolvers<LifeEnd>();
+    this.#beginning = this.#begin(purpose, (said) => this.#hear(said, ended.resolve));
+    const life = await this.#beginning;
+    this.#life = life;
+    const leave = (): void => void life.node.stop();
+    signal.addEventListener('abort', leave, { once: true });
+    // Another request may have arrived while it began.
+    if (signal.aborted || this.#next !== undefined) leave();
+    try {
+      return await ended.promise;
+    } finally {
+      signal.removeEventListener('abort', leave);
+      this.#life = undefined;
+      this.#purpose = undefined;
+      this.#states = [];
+      try {
+        this.models.write();
+      } finally {
+        closeFolder(life.folder);
+      }
+    }
+  }
+
+  #hear(said: NodeReport, ended: (end: LifeEnd) => void): void {
+    if (said.kind === 'ended') ended(said);
+    else if (said.kind === 'states') this.#states = said.states;
+    else if (said.kind === 'started') {
+      this.#phase = 'living';
+      this.#parts.log.say('info', `listening on ${said.addresses.join(' ')}`);
+    }
+  }
+
+  async #begin(purpose: Purpose, report: (said: NodeReport) => void): Promise<Life> {
+    const { configuration: { data, journal, link }, loaded, work, log, watcher, clock, reach } = this.#parts;
+    const { network, specification, self, transportOptions } = loaded;
+    const isConfidential = specification.role.confidential === true;
+    try {
+      return await beginLife(network, {
+        report, ...keepingBestModel(specification.role, () => this.#life, watcher),
+        specification: purpose === 'stopWork' ? stopping(specification, work.asker) : specification,
+        folder: data,
+        isDeployed: true,
+        deviceLimits: link,
+        keeping: { publicKey: self.publicKey, fsync: journal === 'fsync', keepsJournal: journal !== 'off' && !isConfidential },
+        runnerFor: this.#runnerFor,
+        standing: { ...unconducted, showsStates: true },
+        transportOptions: {
+          ...transportOptions, reach: reach.hear, settings: this.#settingsExchange(),
+          log: (line) => log.say('warn', line),
+          wallClock: { now: Date.now, compared: clock.compared },
+        },
+      });
+    } catch (error) {
+      throw refusalOf(error) ?? error;
+    }
+  }
+
+  #settingsExchange(): SettingsExchange | undefined {
+    const { keeper } = this.#parts;
+    return keeper && {
+      own: () => keeper.provenance.statement(),
+      accepts: async (peer, settings) => {
+        await this.#beginning; // The transport listens before the life has begun.
+        if (this.#life === undefined) return false;
+        const { isAccepted, isNews = false } = await keeper.hear(peer, settings, this.#life.folder.records);
+        // Peers ask once for each connection, and the next life has new ones.
+        if (isNews) this.renew();
+        return isAccepted && !isNews;
+      },
+    };
+  }
+
+  /** Gives an operation of the node's owner to the actor of the current life. */
+  async operate(name: string, input: ValueMap, signal: AbortSignal): Promise<OperationOutcome> {
+    return this.#life?.node.operate(name, input, [], signal) ?? { declined: 'nodeStopped' };
+  }
+
+  /** Begins the next life with the purpose of the current one. */
+  renew(): void {
+    if (this.#purpose !== undefined && this.#next === undefined) this.#ask(this.#purpose);
+  }
+
+  /** Starts the network's work, or joins it if it is already running; returns the reason if the node cannot. */
+  startWork(): string | undefined {
+    const refusal = this.#refusal();
+    if (refusal !== undefined) return refusal;
+    if ((this.#next ?? this.#purpose) === 'stopWork') return `it is stopping the ${this.#parts.work.name}: ask again when it has`;
+    if (this.#purpose === undefined) this.#ask('takePart');
+    return undefined;
+  }
+
+  /** Makes the node stop the work. */
+  stopWork(): string | undefined {
+    const refusal = this.#refusal();
+    if (refusal === undefined && this.#purpose !== 'stopWork') this.#ask('stopWork');
+    return refusal;
+  }
+
+  #refusal(): string | undefined {
+    if (this.#phase === 'ended') return 'it has ended';
+    const { specification: { role }, network: { registry } } = this.#parts.loaded;
+    const { key, configures = key } = role.section ?? {};
+    const { name, asker } = this.#parts.work;
+    if (asker.section !== '' && configures === asker.section && !registry.own.has(role.name)) return undefined;
+    if (asker.role === '') return 'its network has no work that can be started on request';
+    return `only a ${asker.role} starts and stops a ${name}, and this node is of the role ${role.name}`;
+  }
+
+  #ask(purpose: Purpose): void {
+    this.#next = purpose;
+    this.#wake();
+    void this.#life?.node.stop();
+  }
+
+  async close(): Promise<void> {
+    await this.#accelerator?.close();
+    await this.#program.close();
+    await this.#pool.close();
+  }
+}
+
+const placementWords = (placement: Placement): string =>
+  ('device' in placement ? `WebGPU (${placement.device})` : `WebAssembly until a device is there, because ${placement.failure}`);
+
+/** A full disk ends a life, but it is not a failure of the actor. */
+function closeFolder(folder: NodeFolder): void {
+  try {
+    folder.close();
+  } catch (error) {
+    throw refusalOf(error) ?? error;
+  }
+}
+
+/** The specification of the node with a configuration that stops the work. */
+function stopping(specification: NodeSpecification, { section: key, stopping: words }: WorkDefinition['asker']): NodeSpecification {
+  const section = specification.config[key] as ValueMap;
+  return { ...specification, config: { ...specification.config, [key]: { ...section, ...words } } };
+}

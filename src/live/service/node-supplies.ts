@@ -1,0 +1,98 @@
+/** Reads the data files and opens the program that one deployed node needs, and no others. */
+import { dirname, resolve } from 'node:path';
+import { present } from '../../kernel/assert.ts';
+import { encode } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { modelRequestOf } from '../../ml/transformer/model-names.ts';
+import type { SectionDefinition } from '../../protocols/define.ts';
+import { readDataFiles, readNamedFiles } from '../../scenario/data/data-files.ts';
+import type { DataFiles } from '../../scenario/data/data-files.ts';
+import { hasProgramChanged, programOf, programOfNodes } from '../../scenario/programs.ts';
+import type { Program } from '../../scenario/programs.ts';
+import type { Registry } from '../../scenario/registry.ts';
+import { changedSince, readSummary, summaryFile } from './data-summary.ts';
+import type { DataSummary } from './data-summary.ts';
+import { needsOf } from './node-needs.ts';
+import type { LoadedScenario, SectionNeed } from './node-needs.ts';
+
+export interface NodeSupplies extends Extract<DataFiles, { kind: 'read' }> {
+  /** Its sections can be prepared from `files`. Those that the node does not use stay as they were decoded. */
+  readonly registry: Registry;
+  readonly program: Program | undefined;
+}
+
+interface Places {
+  /** The scenario's file. */
+  readonly file: string;
+  readonly dataFolders: string | undefined;
+}
+
+export async function readSupplies(
+  loaded: LoadedScenario, node: NodeId, places: Places,
+): Promise<NodeSupplies | Extract<DataFiles, { kind: 'refused' }>> {
+  const { scenario, place } = loaded;
+  const { file, dataFolders } = places;
+  const needs = needsOf(loaded, node);
+  const found = needs.some(({ isUsed }) => isUsed) ? readSummary(loaded, file, dataFolders) : undefined;
+  const summary = typeof found === 'object' ? found : undefined;
+  const sections = new Map(loaded.registry.sections);
+  const summarized: SectionNeed[] = [];
+  for (const need of needs) {
+    const definition = present(sections.get(need.key), `the section "${need.key}"`);
+    if (!need.isUsed) {
+      sections.set(need.key, { key: need.key, about: definition.about, schema: definition.schema });
+    } else if (summary !== undefined && await takesSummary(need, summary, loaded, places)) {
+      sections.set(need.key, fromSummary(definition, summary));
+      summarized.push(need);
+    }
+  }
+  const registry = { ...loaded.registry, sections };
+  const data = await readDataFiles(scenario, registry, place, dataFolders, { fresh: true, node });
+  if (data.kind === 'refused') {
+    if (typeof found !== 'string' || needs.every((need) => need.summary === undefined)) return data;
+    const message = `${node} can do without the data, but ${found}: repeat orrery deploy where the data are`;
+    return { kind: 'refused', problems: [...data.problems, { at: { file }, path: '', message }] };
+  }
+  if (summary === undefined) return { ...data, registry, program: programOf(data.files) };
+  const callsProgram = summarized.some((need) => need.summary?.callsProgram);
+  const stale = changedSince(summary, data.files).map((name) =>
+    `warning: ${name} has changed since orrery deploy. Repeat it: nodes without this file rely on ${summaryFile}.`);
+  return {
+    kind: 'read',
+    registry,
+    // The cache of prepared sections is keyed by the files.
+    files: summarized.length === 0 ? data.files : new Map([...data.files, [summaryFile, encode(summary.sections)]]),
+    notes: [...data.notes, ...stale],
+    program: callsProgram ? programOfNodes(scenario, loaded.registry, file) : programOf(data.files),
+  };
+}
+
+/** Files that a node does have take precedence, because they may be newer than the summary. */
+async function takesSummary(
+  need: SectionNeed, summary: DataSummary, { scenario }: LoadedScenario, { file, dataFolders }: Places,
+): Promise<boolean> {
+  if (need.summary === undefined || summary.sections[need.key] === undefined) return false;
+  // Looking for a language model would download it.
+  if (need.files.some((name) => modelRequestOf(name) !== undefined)) return true;
+  const beside = dirname(file);
+  const named = scenario.dataFolder === undefined ? undefined : resolve(beside, scenario.dataFolder);
+  const expected = need.files.filter((name) => Object.hasOwn(summary.dataDigests, name));
+  const { files, problems } = await readNamedFiles(expected, { named, folders: dataFolders, beside });
+  if (problems.length > 0) return true;
+  // Opening the program reports a broken one at once.
+  if (need.hasProgram && need.summary.callsProgram) return false;
+  return changedSince(summary, files).length === 0 && !hasProgramChanged(scenario, file, summary.programDigests);
+}
+
+function fromSummary(definition: SectionDefinition, { sections, blobs }: DataSummary): SectionDefinition {
+  return {
+    ...definition,
+    filesOfNode: () => [],
+    notesOnFiles: () => [],
+    program: () => undefined,
+    prepare(_, { write }) {
+      for (const bytes of blobs) write(new Uint8Array(bytes));
+      return present(sections[definition.key], `the summary of "${definition.key}"`);
+    },
+  };
+}

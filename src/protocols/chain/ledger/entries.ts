@@ -1,0 +1,147 @@
+/** The keys of the ledger's state and the types of their values. Accounts and keys are hexadecimal, and time is height. */
+import type { Value } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Unsigned } from '../../../kernel/integers.ts';
+import type { SchemeName } from '../simplex/signatures.ts';
+import { prefixing } from '../../remembered.ts';
+import type { Digest, ValidatorSet } from '../simplex/votes.ts';
+import type { ParameterChange, Parameters } from './parameters.ts';
+import { valueAt } from './state-tree.ts';
+import type { StateTree } from './state-tree.ts';
+
+/** A key that carries the type of its value. */
+export type Key<Entry extends Value> = string & { readonly entry?: Entry };
+
+export const entryAt = <Entry extends Value>(state: StateTree, key: Key<Entry>): Entry | undefined =>
+  valueAt(state, key) as Entry | undefined;
+
+/** `nonce` is that of the account's next transaction, and `last` is the id of its latest one; it means nothing at nonce 0. */
+export type AccountEntry = { readonly balance: Unsigned; readonly nonce: number; readonly last: Digest | null };
+
+/** `amount` is what slashing has left. `until` is the height of its release; null while the stake still votes. */
+export type Unbonding = { readonly lock: Digest; readonly amount: Unsigned; readonly slashed: Unsigned; readonly until: number | null };
+
+export type StakeEntry = {
+  readonly bonded: Unsigned;
+  readonly unbonding: readonly Unbonding[];
+  /** What was bonded before a height, ascending, as far as active proposals need it. */
+  readonly past: readonly { readonly before: number; readonly bonded: Unsigned }[];
+  /** The active proposals on which the account has voted. */
+  readonly voted: readonly Digest[];
+};
+
+/** Epochs in which a validator voted with one power. `to` is null while they last. */
+export type Term = { readonly from: number; readonly to: number | null; readonly power: number };
+
+export type ValidatorEntry = {
+  readonly node: NodeId;
+  readonly key: string;
+  /** The height from which it may unjail; null unless it is jailed. */
+  readonly jailedUntil: number | null;
+  /** It voted twice, and is never elected or slashed again. */
+  readonly isTombstoned: boolean;
+  /** Its turns as leader since the oldest miss in the window: `x` is missed and `.` is taken. */
+  readonly turns: string;
+  readonly terms: readonly Term[];
+};
+
+/** The score at height `at`. `decayed` of reputation.ts gives that of a later height. */
+export type ReputationEntry = { readonly score: number; readonly at: number };
+
+/** `staked` is the sum of all bonded stake. */
+export type SupplyEntry = { readonly minted: Unsigned; readonly staked: Unsigned; readonly treasury: Unsigned; readonly burned: Unsigned };
+
+/** `oldestEpoch` is the first epoch whose offences are still slashed. */
+export type ChainEntry = { readonly signatures: SchemeName; readonly oldestEpoch: number };
+
+export type CouncilEntry = { readonly members: readonly string[]; readonly threshold: number; readonly nonce: number };
+
+export type ProposalStatus = 'active' | 'defeated' | 'queued' | 'cancelled' | 'executed';
+
+/** The vote on a proposal. It counts the stake after block `snapshot`, and block `deadline` is the last that takes votes. */
+export type Poll = {
+  readonly snapshot: number; readonly deadline: number; readonly quorum: Unsigned;
+  readonly for: Unsigned; readonly against: Unsigned; readonly abstain: Unsigned;
+};
+
+export type ProposalEntry = {
+  readonly proposer: string;
+  readonly title: string;
+  readonly changes: readonly ParameterChange[];
+  readonly status: ProposalStatus;
+  /** What is still locked. */
+  readonly deposit: Unsigned;
+  /** Null if the council scheduled it. */
+  readonly poll: Poll | null;
+  /** The block at whose end it is executed; null until it is queued. */
+  readonly executesAt: number | null;
+};
+
+export type JobEntry = {
+  readonly sponsor: string;
+  readonly status: 'open' | 'finished' | 'expired';
+  /** The current model: that of round `round`, or the first one while `round` is 0. */
+  readonly model: Digest;
+  /** The last closed round. */
+  readonly round: number;
+  readonly rounds: number;
+  /** Of each round. */
+  readonly reward: Unsigned;
+  readonly escrow: Unsigned;
+  /** The last block that may close a round. */
+  readonly deadline: number;
+};
+
+export type Contribution = { readonly job: Digest; readonly round: number; readonly update: Digest; readonly samples: number };
+
+export type Earner = { readonly account: string; readonly update: Digest; readonly samples: number; readonly pay: Unsigned };
+
+/** `contributors` are in the order of their accounts, and `evidence` is `roundEvidence` of them. */
+export type RoundEntry = {
+  readonly model: Digest; readonly base: Digest; readonly evidence: Digest; readonly height: number;
+  readonly contributors: readonly Earner[];
+};
+
+/** What one account has paid another for receipts: in all, and for its latest serial numbers. Those below `floor` have expired. */
+export type TabEntry = {
+  readonly floor: number; readonly serials: readonly { readonly serial: number; readonly amount: number }[]; readonly paid: Unsigned;
+  /** How often the pair has raised the payee's reputation. */
+  readonly raises: number;
+};
+
+export const accountKey: (account: string) => Key<AccountEntry> = prefixing('account/');
+export const stakeKey: (account: string) => Key<StakeEntry> = prefixing('stake/');
+export const validatorKey: (account: string) => Key<ValidatorEntry> = prefixing('validator/');
+export const reputationKey: (account: string) => Key<ReputationEntry> = prefixing('reputation/');
+/** An account's contributions that no round has paid. */
+export const contributionsKey = (account: string): Key<readonly Contribution[]> => `contributions/${account}`;
+/** The account that registered a vote key. */
+export const ownerKey = (voteKey: string): Key<string> => `owner/${voteKey}`;
+export const jobKey: (job: Digest) => Key<JobEntry> = prefixing('job/');
+export const roundKey = (job: Digest, round: number): Key<RoundEntry> => `round/${job}/${round}`;
+export const tabKey = (payer: string, payee: string): Key<TabEntry> => `tab/${payer}/${payee}`;
+export const proposalKey = (proposal: Digest): Key<ProposalEntry> => `proposal/${proposal}`;
+/** The height of the last block of an epoch, while its offences are still slashed. */
+export const epochEndKey = (epoch: number): Key<number> => `epoch/${epoch}`;
+/** The accounts whose unbonding stake a block releases. */
+export const releasesKey = (height: number): Key<readonly string[]> => `releases/${height}`;
+/** The open jobs whose deadline a block is. */
+export const deadlinesKey = (height: number): Key<readonly Digest[]> => `deadlines/${height}`;
+
+export const chainKey: Key<ChainEntry> = 'chain';
+export const parametersKey: Key<Parameters> = 'parameters';
+export const supplyKey: Key<SupplyEntry> = 'supply';
+export const councilKey: Key<CouncilEntry> = 'council';
+/** The validators that vote on the next block. */
+export const setKey: Key<ValidatorSet> = 'set';
+/** The accounts that stand for election. */
+export const candidatesKey: Key<readonly string[]> = 'candidates';
+/** Active and queued proposals, oldest first. */
+export const openProposalsKey: Key<readonly Digest[]> = 'proposals';
+
+/** What a key may be, or begin with before a slash. */
+export const keyKinds: readonly string[] = [
+  accountKey(''), stakeKey(''), validatorKey(''), reputationKey(''), contributionsKey(''), ownerKey(''), jobKey(''), roundKey('', 0),
+  proposalKey(''), epochEndKey(0), releasesKey(0), deadlinesKey(0), chainKey, parametersKey, supplyKey, councilKey, setKey, candidatesKey,
+  openProposalsKey, tabKey('', ''), 'market',
+].map((key) => key.split('/')[0]!);

@@ -1,0 +1,152 @@
+/** Transactions: their form, their ids, and the signatures that make them valid. */
+import * as Schema from 'effect/Schema';
+import { sha256Pure } from '../../../crypto/digest.ts';
+import { statementBytes } from '../../../crypto/statements.ts';
+import { toHex } from '../../../kernel/bytes.ts';
+import { encode } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Unsigned } from '../../../kernel/integers.ts';
+import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
+import { CallSchema } from '../../market/calls.ts';
+import type { Call } from '../../market/calls.ts';
+import { receiptBytes, ReceiptSchema } from '../../inference/receipts/receipt.ts';
+import type { Receipt } from '../../inference/receipts/receipt.ts';
+import type { SignatureCheck } from '../simplex/signatures.ts';
+import { ballotBytes, SignatureSchema, VoteKeySchema } from '../simplex/votes.ts';
+import type { Digest, Evidence } from '../simplex/votes.ts';
+import { AmountSchema } from './amounts.ts';
+import type { ParameterChange } from './parameters.ts';
+
+export const transactionBytesMax = 6 * 1024;
+export const councilMax = 16;
+export const changesMax = 8;
+/** Contributors that one round pays. */
+export const acceptedMax = 64;
+export const roundsMax = 1_000_000;
+export const samplesMax = 0xffff_ffff;
+
+export const choices = ['for', 'against', 'abstain'] as const;
+export type Choice = (typeof choices)[number];
+
+export type CouncilOrder =
+  | { readonly type: 'cancel'; readonly proposal: Digest }
+  | { readonly type: 'schedule'; readonly title: string; readonly changes: readonly ParameterChange[] }
+  | { readonly type: 'set-members'; readonly members: readonly string[]; readonly threshold: number };
+
+/** A councillor's signature of `councilBytes`. */
+export type Approval = { readonly signer: string; readonly signature: Uint8Array };
+
+/** A job and a proposal are named by the id of the transaction that made them. Rounds count from 1. */
+export type Action =
+  | { readonly type: 'transfer'; readonly to: string; readonly amount: Unsigned }
+  | { readonly type: 'stake'; readonly amount: Unsigned }
+  | { readonly type: 'unstake'; readonly amount: Unsigned }
+  | { readonly type: 'register'; readonly node: NodeId; readonly key: string; readonly possession: Uint8Array }
+  | { readonly type: 'unjail' }
+  | { readonly type: 'propose'; readonly title: string; readonly changes: readonly ParameterChange[] }
+  | { readonly type: 'vote'; readonly proposal: Digest; readonly choice: Choice }
+  | { readonly type: 'council'; readonly nonce: number; readonly order: CouncilOrder; readonly approvals: readonly Approval[] }
+  | { readonly type: 'post-job'; readonly model: Digest; readonly rounds: number; readonly reward: Unsigned; readonly deadline: number }
+  | {
+    readonly type: 'contribute'; readonly job: Digest; readonly round: number; readonly base: Digest; readonly update: Digest;
+    readonly samples: number;
+  }
+  | {
+    readonly type: 'close-round'; readonly job: Digest; readonly round: number; readonly model: Digest;
+    readonly accepted: readonly string[];
+  }
+  | { readonly type: 'settle-receipt'; readonly payer: string; readonly receipt: Receipt; readonly countersignature: Uint8Array }
+  | { readonly type: 'market'; readonly call: Call };
+
+export type ActionOf<Type extends Action['type']> = Extract<Action, { readonly type: Type }>;
+
+/** `from` is the account: an Ed25519 key in hexadecimal. Its nonces count from 0. */
+export type UnsignedTransaction = { readonly from: string; readonly nonce: number; readonly fee: Unsigned; readonly action: Action };
+export type Transaction = UnsignedTransaction & { readonly signature: Uint8Array };
+
+const typed = <Type extends string, Fields extends Schema.Struct.Fields>(type: Type, fields: Fields) =>
+  Schema.Struct({ type: Schema.Literal(type), ...fields });
+
+const AccountSchema = DigestSchema;
+const RoundSchema = between(1, roundsMax);
+const ChangeSchema = Schema.Struct({ parameter: Schema.String.check(Schema.isPattern(/^[A-Za-z]{1,40}$/u)), value: AmountSchema });
+const motion = { title: Schema.String.check(Schema.isPattern(/^[ -~]{0,200}$/u)), changes: listOf(ChangeSchema, changesMax) };
+
+export const CouncilOrderSchema = Schema.Union([
+  typed('cancel', { proposal: DigestSchema }),
+  typed('schedule', motion),
+  typed('set-members', { members: listOf(AccountSchema, councilMax), threshold: between(0, councilMax) }),
+]);
+
+export const ActionSchema = Schema.Union([
+  typed('transfer', { to: AccountSchema, amount: AmountSchema }),
+  typed('stake', { amount: AmountSchema }),
+  typed('unstake', { amount: AmountSchema }),
+  typed('register', { node: NodeIdSchema, key: VoteKeySchema, possession: SignatureSchema }),
+  typed('unjail', {}),
+  typed('propose', motion),
+  typed('vote', { proposal: DigestSchema, choice: Schema.Literals(choices) }),
+  typed('council', {
+    nonce: CountSchema, order: CouncilOrderSchema,
+    approvals: listOf(Schema.Struct({ signer: AccountSchema, signature: SignatureSchema }), councilMax),
+  }),
+  typed('post-job', { model: DigestSchema, rounds: RoundSchema, reward: AmountSchema, deadline: CountSchema }),
+  typed('contribute', { job: DigestSchema, round: RoundSchema, base: DigestSchema, update: DigestSchema, samples: between(1, samplesMax) }),
+  typed('close-round', { job: DigestSchema, round: RoundSchema, model: DigestSchema, accepted: listOf(AccountSchema, acceptedMax) }),
+  typed('settle-receipt', { payer: AccountSchema, receipt: ReceiptSchema, countersignature: SignatureSchema }),
+  typed('market', { call: CallSchema }),
+]);
+
+export const TransactionSchema = Schema.Struct({
+  from: AccountSchema, nonce: CountSchema, fee: AmountSchema, action: ActionSchema, signature: SignatureSchema,
+}).annotate({ identifier: 'Transaction' });
+
+const ids = new WeakMap<UnsignedTransaction, Digest>();
+const sizes = new WeakMap<Transaction, number>();
+
+/** The id leaves out the sender's signature, so it is known before signing, and a second signature makes no second transaction. */
+export function transactionId(transaction: UnsignedTransaction): Digest {
+  let id = ids.get(transaction);
+  if (id === undefined) {
+    const { from, nonce, fee, action } = transaction;
+    ids.set(transaction, (id = toHex(sha256Pure(encode(['orrery/chain/transaction/1', from, nonce, fee, action])))));
+  }
+  return id;
+}
+
+export function transactionSize(transaction: Transaction): number {
+  let size = sizes.get(transaction);
+  if (size === undefined) sizes.set(transaction, (size = encode(transaction).length));
+  return size;
+}
+
+/** What the sender signs. `chain` is the digest of the genesis, so a transaction counts on one chain only. */
+export const bytesToSign = (chain: Digest, { from, nonce, fee, action }: UnsignedTransaction): Uint8Array =>
+  statementBytes({ domain: 'chain/transaction', slot: nonce, value: [chain, from, fee, action] });
+
+/** What a vote key signs to be registered. It names the account, so another account cannot reuse the proof. */
+export const possessionBytes = (chain: Digest, account: string, voteKey: string): Uint8Array =>
+  statementBytes({ domain: 'chain/possession', slot: 0, value: [chain, account, voteKey] });
+
+/** What a councillor signs. `nonce` is the council's own, so any account may send the order. */
+export const councilBytes = (chain: Digest, nonce: number, order: CouncilOrder): Uint8Array =>
+  statementBytes({ domain: 'chain/council', slot: nonce, value: [chain, order] });
+
+/** Every signature of a transaction, the sender's first. Execution assumes that they have passed. */
+export function signatureChecksOf(chain: Digest, transaction: Transaction): SignatureCheck[] {
+  const { from, action } = transaction;
+  const checks: SignatureCheck[] = [{ by: 'account', key: from, bytes: bytesToSign(chain, transaction), signature: transaction.signature }];
+  if (action.type === 'register') {
+    checks.push({ by: 'vote', key: action.key, bytes: possessionBytes(chain, from, action.key), signature: action.possession });
+  } else if (action.type === 'council') {
+    const bytes = councilBytes(chain, action.nonce, action.order);
+    for (const { signer, signature } of action.approvals) checks.push({ by: 'account', key: signer, bytes, signature });
+  } else if (action.type === 'settle-receipt') {
+    const { payer, receipt, countersignature: signature } = action;
+    checks.push({ by: 'account', key: payer, bytes: receiptBytes('client', receipt, { chain, payer, payee: from }), signature });
+  }
+  return checks;
+}
+
+export const evidenceChecksOf = (chain: Digest, { key, first, second }: Evidence): SignatureCheck[] =>
+  [first, second].map(({ ballot, signature }) => ({ by: 'vote', key, bytes: ballotBytes(chain, ballot), signature }));

@@ -1,0 +1,29 @@
+/** What a scenario may set under `simplex`. Durations decode to microseconds. */
+import * as Schema from 'effect/Schema';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { SectionDefinition } from '../../define.ts';
+import { described, DurationUs, withDefault } from '../../quantities.ts';
+
+export type SimplexOptions = { readonly delta: Micros; readonly emptyBlockAfter: Micros; readonly steadyBlocks?: boolean };
+
+const hourUs = 3_600_000_000;
+const from = (minimum: Micros) => DurationUs.check(Schema.isBetween({ minimum, maximum: hourUs }));
+
+export const simplexSection: SectionDefinition = {
+  key: 'simplex',
+  about: 'How validators agree on blocks.',
+  schema: Schema.Struct({
+    delta: described(
+      withDefault(from(1_000), '250ms'),
+      'Δ, the expected bound on the delay of a message. A validator waits 2Δ for a proposal and 3Δ for its notarization.',
+    ),
+    emptyBlockAfter: described(withDefault(from(0), '200ms'), 'How long a leader without transactions waits for one.'),
+    steadyBlocks: described(
+      Schema.optionalKey(Schema.Boolean),
+      'If true, a leader waits that long with transactions too, so that no sender can shorten deadlines that count blocks.',
+    ),
+  }),
+};
+
+export const simplexOptionsOf = (config: ValueMap): SimplexOptions => config[simplexSection.key] as SimplexOptions;

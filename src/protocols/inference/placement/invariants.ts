@@ -1,0 +1,79 @@
+/** Properties of placement. */
+import type { NodeId } from '../../../kernel/ids.ts';
+import { factOf, irrelevant, satisfied, violated } from '../../../kernel/properties.ts';
+import type { Fact, Property } from '../../../kernel/properties.ts';
+import { sometimes } from '../../sometimes.ts';
+import { comparePlans } from './plans.ts';
+import { includes, layersOf } from './spans.ts';
+import type { Span } from './spans.ts';
+
+type Planned = { epoch: number; plan: string; potential: readonly number[] };
+
+/** This is why moves end: see plans.ts. */
+const plansRise: Property<Record<NodeId, Planned & { fact: Pick<Fact, keyof Fact> }>> = {
+  name: 'while its peers stay the same, a server takes only better plans',
+  kind: 'always',
+  watches: ['layers-planned', 'world-restored'],
+  start: () => ({}),
+  observe(last, observation) {
+    const { node } = observation;
+    const [before, planned] = [last[node], observation.data as Planned];
+    if (observation.kind === 'world-restored') {
+      delete last[node];
+      return irrelevant;
+    }
+    const fact = factOf(observation, `took the plan ${planned.plan}`);
+    last[node] = { ...planned, fact };
+    if (before?.epoch !== planned.epoch || comparePlans(planned, before) > 0) return satisfied;
+    return violated(`${node} left a plan for one that is no better`, before.fact, fact);
+  },
+};
+
+const restsAfterSeconds = 30;
+const causes = ['world-restored', 'world-killed', 'world-left', 'world-fault-hit', 'layers-doubted', 'layers-not-loaded'];
+
+/** It judges by what servers load, not by their plans. It suits scenarios whose spans are fetched within seconds. */
+const serversRest: Property<{ disturbedAt: number }> = {
+  name: `servers stop moving within ${restsAfterSeconds} s of a change`,
+  kind: 'always',
+  watches: ['layers-served', ...causes],
+  start: () => ({ disturbedAt: 0 }),
+  observe(state, observation) {
+    if (observation.kind !== 'layers-served') {
+      state.disturbedAt = observation.at;
+      return irrelevant;
+    }
+    if (observation.at - state.disturbedAt <= restsAfterSeconds * 1e6) return satisfied;
+    return violated(`${observation.node} still moves, although no node came, went or failed`, factOf(observation, 'changed its span'));
+  },
+};
+
+const coveredAtEnd: Property<{ layers: number; spans: Record<NodeId, Span> }> = {
+  name: 'honest servers hold every layer at the end',
+  kind: 'always',
+  watches: ['layers-served', 'world-killed', 'world-left', 'world-run-ended'],
+  start: () => ({ layers: 1, spans: {} }),
+  observe(state, observation) {
+    const { kind, node } = observation;
+    if (kind === 'world-run-ended') {
+      const spans = Object.values(state.spans);
+      const holes = layersOf({ from: 0, to: state.layers }).filter((layer) => !spans.some((span) => includes(span, layer)));
+      return holes.length === 0 ? satisfied : violated(`no honest server holds the layers ${holes.join(', ')}`);
+    }
+    delete state.spans[node];
+    if (kind === 'layers-served') {
+      const { from, to, layers } = observation.data as Span & { layers: number };
+      state.layers = layers;
+      state.spans[node] = { from, to };
+    }
+    return irrelevant;
+  },
+};
+
+export const placementInvariants: readonly Property[] = [plansRise];
+
+export const placementPhrases: readonly Property[] = [
+  serversRest,
+  coveredAtEnd,
+  sometimes('a server fetched weights from a peer that had fetched them', 'weights-fetched', ({ isSource }) => isSource === false),
+];

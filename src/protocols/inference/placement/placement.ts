@@ -1,0 +1,120 @@
+/** Placement at a layer server: a pure module that the role embeds. A client embeds only `view`. */
+import { equalBytes } from '../../../kernel/bytes.ts';
+import { encode } from '../../../kernel/codec.ts';
+import type { HostEvent } from '../../../kernel/contract.ts';
+import type { DeviceReading } from '../../../kernel/device.ts';
+import { inIdOrder } from '../../../kernel/ids.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import { weightBlobs } from '../../../ml/transformer/manifest.ts';
+import { fitReport } from '../../device-policy/rules.ts';
+import { easePenalties, noteOffers } from './damping.ts';
+import { endUpload, failFetch, queueUpload, takePiece, tendTransfers } from './fetching.ts';
+import { dropSparePieces, failTask, finishTask, followPlan, readDevice } from './holding.ts';
+import type { LayersAsked, PlacementMessage } from './messages.ts';
+import { promiseOf } from './options.ts';
+import { hasGathered, offerOf, replan, watchProgress } from './planning.ts';
+import type { Span } from './spans.ts';
+import type { Placement, PlacementSetup, ServerTurn } from './state.ts';
+import { addDoubt, Turn, watch } from './view.ts';
+import type { Stepped, WatchInput } from './view.ts';
+
+export type PlacementInput =
+  | WatchInput
+  | { readonly type: 'deviceRead'; readonly device: DeviceReading }
+  | Extract<HostEvent, { type: 'computed' | 'computeFailed' }>;
+
+/** Further nodes still get answers, and so hear of a change within a beat. */
+const listenersMax = 1_024;
+const listeningBeats = 3;
+
+export function startPlacement(setup: PlacementSetup): Placement {
+  const { manifest, options, self, hasAllWeights } = setup;
+  const pieces = hasAllWeights ? weightBlobs(manifest, 0, manifest.layers.length) : [];
+  return {
+    setup, view: {}, doubts: [], beatAt: 0, beats: 0, listeners: {}, offer: null,
+    reading: null, device: fitReport, memoryBytes: promiseOf(options, self) ?? Number.MAX_SAFE_INTEGER,
+    flopsPerSecond: null, bitsPerSecond: null, roundTripUs: null,
+    plan: [], members: '', epoch: 0, hasGathered: false, searched: '', penalties: {}, offersInBeat: {}, lateSince: {}, shortage: null,
+    serving: null, pieces: Object.fromEntries(pieces.map((piece) => [piece.blob, piece])),
+    task: null, tasksBegun: 0, isWarm: false, restsUntil: 0,
+    fetches: {}, failures: {}, uploads: [], givenBytes: {},
+  };
+}
+
+export const servedSpan = ({ serving }: Placement): Span | null => serving;
+
+function answer(turn: ServerTurn, from: NodeId, { sentAt, doubts }: LayersAsked): void {
+  const { setup, listeners, beats, offer: own, view } = turn.state;
+  if (from in listeners || Object.keys(listeners).length < listenersMax) turn.set({ listeners: { ...listeners, [from]: beats } });
+  if (own !== null) turn.send(from, { kind: 'LayersOffered', askedAt: sentAt, offer: own });
+  for (const { server, incarnation, reason } of doubts) {
+    const offer = server === setup.self ? own : view[server]?.offer;
+    if (!offer) continue;
+    // It is passed on as a doubt about this incarnation, so that a restart ends it.
+    if (reason === 'unreachable') addDoubt(turn, server, offer, 'silent', from);
+    else if (offer.incarnation === incarnation) addDoubt(turn, server, offer, reason, from);
+  }
+}
+
+/** The median over its peers. Like the rate of the link, it changes only for a figure that is twice as good. */
+function measureRoundTrip(turn: ServerTurn): void {
+  const trips = Object.values(turn.state.view).flatMap((sighting) => sighting.roundTripUs ?? []).sort((a, b) => a - b);
+  const medianUs = Math.max(1, trips[(trips.length - 1) >> 1] ?? Infinity);
+  if (2 * medianUs < (turn.state.roundTripUs ?? Infinity)) turn.set({ roundTripUs: medianUs });
+}
+
+function hear(turn: ServerTurn, from: NodeId, message: PlacementMessage): void {
+  if (message.kind === 'LayersAsked') answer(turn, from, message);
+  else if (message.kind === 'LayersOffered') measureRoundTrip(turn);
+  else if (message.kind === 'WeightsWanted') queueUpload(turn, from, message.sha256);
+  else if (message.kind === 'WeightsGiven') takePiece(turn, from, message.piece);
+  else if (message.kind === 'WeightsTaken') endUpload(turn, from, message.sha256);
+  else if (turn.state.fetches[from]?.sha256 === message.sha256) failFetch(turn, from, 'refused');
+}
+
+function take(turn: ServerTurn, input: PlacementInput): void {
+  const { beats, listeners } = turn.state;
+  if (input.type === 'deviceRead') return readDevice(turn, input.device);
+  if (input.type === 'computed') return finishTask(turn, input.result);
+  if (input.type === 'computeFailed') return failTask(turn, input.reason);
+  watch(turn, input);
+  if (input.type === 'message') hear(turn, input.from, input.message);
+  if (input.type !== 'beat') return;
+  turn.set({ beats: beats + 1, listeners: Object.fromEntries(Object.entries(listeners).filter(([, at]) => beats - at < listeningBeats)) });
+  easePenalties(turn);
+  watchProgress(turn);
+}
+
+const offerFields = ['flopsPerSecond', 'bitsPerSecond', 'roundTripUs', 'memoryBytes', 'reading', 'serving', 'plan'] as const;
+
+function hasNewOffer(before: Placement, state: Placement): boolean {
+  return offerFields.some((field) => before[field] !== state[field]) && !equalBytes(encode(offerOf(state)), encode(state.offer));
+}
+
+function announce(turn: ServerTurn): void {
+  const { setup: { self, servers, clients }, offer: before, listeners, view } = turn.state;
+  const offer = { ...offerOf(turn.state)!, revision: (before?.revision ?? 0) + 1 };
+  turn.set({ offer });
+  const nodes = new Set([...Object.keys(listeners), ...Object.keys(view), ...(before === null ? [...servers, ...clients] : [])]);
+  for (const node of inIdOrder(nodes)) if (node !== self) turn.send(node, { kind: 'LayersOffered', askedAt: null, offer });
+}
+
+/** `now` is the input's `mono`. */
+export function stepPlacement(state: Placement, input: PlacementInput, now: Micros): Stepped<Placement> {
+  if ('key' in input && input.key !== state.task?.key) return { state, commands: [] };
+  const turn = new Turn(state, now);
+  take(turn, input);
+  tendTransfers(turn, input.type === 'beat');
+  const isDue = noteOffers(turn, state.view) || input.type === 'beat';
+  const own = offerOf(turn.state);
+  if (own !== null) {
+    turn.set({ hasGathered: hasGathered(turn.state) });
+    const hasNews = turn.state.hasGathered !== state.hasGathered || turn.state.doubts !== state.doubts;
+    if (isDue || hasNews || hasNewOffer(state, turn.state)) replan(turn, own);
+  }
+  followPlan(turn);
+  if (turn.state.plan !== state.plan || turn.state.serving !== state.serving) dropSparePieces(turn);
+  if (hasNewOffer(state, turn.state)) announce(turn);
+  return turn;
+}

@@ -1,0 +1,111 @@
+/** Properties of receipts. They add up what clients, servers and validators observe, and share no code with any of them. */
+import { factOf, irrelevant, satisfied, unmet, violated } from '../../../kernel/properties.ts';
+import type { Outcome, Property } from '../../../kernel/properties.ts';
+import type { Events } from '../../chain/ledger/events.ts';
+import { sometimes } from '../../sometimes.ts';
+import type { ReceiptObservations } from './observations.ts';
+
+type Observed = ReceiptObservations & {
+  'receipt-settled': Events['receipt-settled'] & { height: number; index: number };
+  'inference-convicted': { request: string; server: string };
+};
+type Sums = Record<string, number>;
+
+/** A judge returns what is wrong, true if all is well, and nothing if it only took a note. */
+type Judges = { [Kind in keyof Observed]?: (data: Observed[Kind], node: string, sums: Sums) => string | true | void };
+
+function always(name: string, judges: Judges): Property<Sums> {
+  return {
+    name, kind: 'always', watches: Object.keys(judges), start: () => ({}),
+    observe(sums, observation): Outcome {
+      const { kind, data, node } = observation;
+      const verdict = judges[kind as keyof Observed]?.(data as never, node, sums);
+      if (typeof verdict === 'string') return violated(verdict, factOf(observation, `${node} observed ${kind}`));
+      return verdict === true ? satisfied : irrelevant;
+    },
+  };
+}
+
+const add = (sums: Sums, key: string, more: number): number => (sums[key] = (sums[key] ?? 0) + more);
+
+/** Raises a sum to `level`, and returns by how much. */
+const raise = (sums: Sums, key: string, level: number): number => {
+  const rise = Math.max(0, level - (sums[key] ?? 0));
+  add(sums, key, rise);
+  return rise;
+};
+
+/** Covers accepted work by a receipt or a write-off. */
+function cover(sums: Sums, client: string, request: string, server: string, units: number): string | true {
+  add(sums, `${client} ${request}`, -units);
+  const left = add(sums, `${client} ${request} ${server}`, -units);
+  return left >= 0 || `${client} accounted to ${server} for ${-left} units of request ${request} more than it accepted`;
+}
+
+export const acceptedWorkIsReceipted = always('accepted work is receipted exactly once, unless its server fails to sign', {
+  'work-accepted'({ request, servers, units }, client, sums) {
+    for (const [index, server] of servers.entries()) {
+      add(sums, `${client} ${request}`, units[index]!);
+      add(sums, `${client} ${request} ${server}`, units[index]!);
+    }
+  },
+  'receipt-countersigned': ({ request, server, session, serial, units }, client, sums) =>
+    cover(sums, client, request, server, raise(sums, `receipt ${client} ${server} ${session} ${serial}`, units)),
+  'work-written-off': ({ request, server, units }, client, sums) => cover(sums, client, request, server, units),
+  'request-receipted'({ request }, client, sums) {
+    const left = sums[`${client} ${request}`] ?? 0;
+    return left === 0 || `${client} closed request ${request} with ${left} units that no receipt covers`;
+  },
+});
+
+export const convictedIsNotPaid = always('a client accepts no work of a server that it has convicted', {
+  'inference-convicted': ({ request, server }, client, sums) => void add(sums, `${client} ${request} ${server}`, 1),
+  'work-accepted'({ request, servers }, client, sums) {
+    const convicted = servers.find((server) => `${client} ${request} ${server}` in sums);
+    return convicted === undefined || `${client} accepted work of ${convicted} for request ${request} after it had convicted that server`;
+  },
+});
+
+/** Every validator reports each settlement, so one counts by its place in the chain. */
+export const paidOnce = always('a receipt is paid at most once, and never above its countersigned amount', {
+  'work-accepted': (_, client, sums) => void (sums[`honest ${client}`] = 1),
+  'receipt-countersigned': ({ server, serial, amount }, client, sums) => void raise(sums, `signed ${client} ${server} ${serial}`, amount),
+  'receipt-settled'({ client, server, serial, amount, paid, height, index }, _, sums) {
+    if (raise(sums, `event ${height} ${index}`, 1) === 0) return undefined;
+    const receipt = `${client} ${server} ${serial}`;
+    raise(sums, `claimed ${receipt}`, amount);
+    // A Byzantine client's own observations do not count.
+    const most = sums[`${`honest ${client}` in sums ? 'signed' : 'claimed'} ${receipt}`] ?? 0;
+    const total = add(sums, `paid ${receipt}`, paid);
+    return total <= most || `${client} paid ${server} ${total} tokens for receipt ${serial}, which is worth ${most}`;
+  },
+});
+
+/** Fulfilled when every request that a client began has its receipts, and the ledger has paid them all. */
+export const allSettled: Property<Sums> = {
+  name: 'the ledger pays every receipt that an honest client has countersigned',
+  kind: 'eventually',
+  watches: ['inference-begun', 'request-receipted', 'receipt-countersigned', 'receipt-settled'],
+  start: () => ({}),
+  observe(sums, { kind, data, node }): Outcome {
+    if (kind === 'inference-begun' || kind === 'request-receipted') {
+      add(sums, 'open', kind === 'inference-begun' ? 1 : -1);
+    } else {
+      const { client = node, server, serial, amount } = data as Partial<Observed['receipt-settled']>;
+      const receipt = `${client} ${server} ${serial}`;
+      if (kind === 'receipt-countersigned') add(sums, 'unpaid', raise(sums, `signed ${receipt}`, amount!));
+      else if (`signed ${receipt}` in sums) add(sums, 'unpaid', -raise(sums, `paid ${receipt}`, amount!));
+    }
+    return sums['open'] === 0 && sums['unpaid'] === 0 ? satisfied : unmet;
+  },
+};
+
+export const receiptInvariants: readonly Property[] = [acceptedWorkIsReceipted, convictedIsNotPaid];
+
+export const receiptPhrases: readonly Property[] = [
+  sometimes('a receipt was countersigned', 'receipt-countersigned'),
+  sometimes('an inflated receipt was refused', 'receipt-refused', ({ reason }) => reason === 'inflatedReceipt'),
+  sometimes('a convicted server forfeited its pay', 'work-forfeited', ({ units }) => units !== 0),
+  sometimes('a client ran out of credit', 'credit-refused'),
+  sometimes('a receipt bounced', 'receipt-bounced'),
+];

@@ -1,0 +1,61 @@
+/** Warns of a large δ. From δ = 1 / n on, publishing the data of one of n persons would satisfy the guarantee. */
+import { counted } from '../../../kernel/plain-words.ts';
+import { ownName } from '../../../ml/data/own-options.ts';
+import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
+import { loadParts } from '../training/data.ts';
+import { SectionRefused } from '../../define.ts';
+import type { PrepareInput } from '../../define.ts';
+import type { ConsentOptions, PrivacyOptions } from './options.ts';
+
+type Words = Parameters<typeof loadParts>[0] & {
+  readonly privacy?: Pick<PrivacyOptions, 'mechanism' | 'delta'>;
+  readonly consent?: ConsentOptions;
+};
+
+/** The largest δ that passes without a warning where the number of persons is unknown. */
+const enrolledDeltaMax = 1e-4;
+/** No built-in data set has more training rows, so none is loaded for a δ that suits so many. */
+const builtInRowsMax = 60_000;
+
+export function largeDelta(delta: number, count: number, unit: 'person' | 'worker'): string[] {
+  if (delta < 1 / count) return [];
+  const danger = `it would allow publishing a ${unit}'s whole data`;
+  return [`training.privacy.delta ${delta} is too large for ${counted(count, unit)}: ${danger}. Choose it well below 1/${count}.`];
+}
+
+/** Of dealt rows; undefined where a worker's whole share is one person's. */
+const rowsPerPersonOf = ({ privacy, consent }: Words): number | undefined =>
+  consent?.rowsPerPerson ?? (privacy?.mechanism === 'dp-sgd' ? 1 : undefined);
+
+/** What can be said without the data. */
+export function deltaAdvice(words: Words, workers: number): string[] {
+  if (words.privacy === undefined) return [];
+  const { delta, mechanism } = words.privacy;
+  const ofWorkers = mechanism === 'dp-fedavg' ? largeDelta(delta, workers, 'worker') : [];
+  if (ofWorkers.length > 0) return ofWorkers;
+  if (words.consent?.rows === 'enrolled') {
+    const found =
+      `training.privacy.delta ${delta} is too large if ${Math.ceil(1 / delta)} or more persons are enrolled`;
+    return delta > enrolledDeltaMax ? [`${found}. Choose it well below 1 / persons of all workers.`] : [];
+  }
+  const rowsPerPerson = rowsPerPersonOf(words);
+  if (words.model !== 'bowl' || rowsPerPerson === undefined) return [];
+  return largeDelta(delta, workers * Math.ceil(quadraticSamplesPerWorker / rowsPerPerson), 'person');
+}
+
+/** What follows from the number of dealt rows. */
+export function notesOnDelta(words: Words, input: Pick<PrepareInput, 'files' | 'gunzip'>): string[] {
+  const { privacy, consent, model, dataset } = words;
+  const rowsPerPerson = rowsPerPersonOf(words);
+  if (privacy === undefined || rowsPerPerson === undefined || consent?.rows === 'enrolled' || model === 'bowl') {
+    return [];
+  }
+  if (ownName(dataset) === undefined && privacy.delta < 1 / builtInRowsMax) return [];
+  try {
+    const persons = Math.ceil(loadParts(words, input).train.labels.length / rowsPerPerson);
+    return largeDelta(privacy.delta, persons, 'person').map((sentence) => `warning: ${sentence}`);
+  } catch (error) {
+    if (error instanceof SectionRefused) return []; // Preparing the section reports it.
+    throw error;
+  }
+}

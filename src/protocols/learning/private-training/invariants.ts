@@ -1,0 +1,127 @@
+/** What a private training promises, judged by the observations of honest workers alone. */
+import type { NodeId } from '../../../kernel/ids.ts';
+import { factOf, irrelevant, satisfied, unmet, violated } from '../../../kernel/properties.ts';
+import type { Fact as FactOfVerdict, Property } from '../../../kernel/properties.ts';
+import type { Revealed } from '../secure-sum/client.ts';
+
+/** As a plain value, which a property's state must be. */
+type Fact = Readonly<Pick<FactOfVerdict, keyof FactOfVerdict>>;
+type Revealing = Revealed & { readonly round: number };
+type ByRound<Item> = { [round: string]: { [worker: NodeId]: Item } };
+
+/** A worker answers only for its newest sum, but others may be many rounds ahead. */
+const roundsKept = 64;
+
+function ofRound<Item>(rounds: ByRound<Item>, round: number): { [worker: NodeId]: Item } {
+  delete rounds[`r${round - roundsKept}`];
+  return (rounds[`r${round}`] ??= {});
+}
+
+/** It counts what all workers gave together, and allows not one share of the other kind. */
+export const neverBothShares: Property<ByRound<{ readonly survived: boolean; readonly fact: Fact }>> = {
+  name: 'no aggregator gets both kinds of shares of one worker',
+  kind: 'always',
+  watches: ['shares-revealed'],
+  start: () => ({}),
+  observe(state, observation) {
+    const { round, of, survivors } = observation.data as Revealing;
+    const known = ofRound(state, round);
+    for (const worker of of) {
+      const survived = survivors.includes(worker);
+      if (known[worker]?.survived === survived) continue;
+      const fact = factOf(observation, `${observation.node} revealed its share of ${worker}'s ${survived ? 'own mask' : 'pairwise key'}`);
+      if (known[worker] !== undefined) {
+        return violated(`both secrets of ${worker} are being revealed in round ${round}`, known[worker].fact, fact);
+      }
+      known[worker] = { survived, fact };
+    }
+    return satisfied;
+  },
+};
+
+export const oneSumPerUpdate: Property<{ masked: { [worker: NodeId]: number }; sums: ByRound<string> }> = {
+  name: 'an update enters one unmasked sum at most',
+  kind: 'always',
+  watches: ['update-masked', 'shares-revealed'],
+  start: () => ({ masked: {}, sums: {} }),
+  observe({ masked, sums }, observation) {
+    const { node, kind } = observation;
+    const { round, survivors } = observation.data as Revealing;
+    if (kind === 'update-masked') {
+      const isAgain = (masked[node] ?? 0) >= round;
+      masked[node] = round;
+      return isAgain ? violated(`${node} masked a second update`, factOf(observation, `${node} masked one in round ${round}`)) : satisfied;
+    }
+    const [known, list] = [ofRound(sums, round), survivors.join(', ')];
+    const twice = survivors.find((worker) => (known[worker] ??= list) !== list);
+    if (twice === undefined) return satisfied;
+    return violated(
+      `${twice} is in two sums of round ${round}`, factOf(observation, `${node} helped to unmask ${list} after ${known[twice]}`),
+    );
+  },
+};
+
+export const nothingBelowThreshold: Property<null> = {
+  name: 'no sum of fewer workers than the threshold is revealed',
+  kind: 'always',
+  watches: ['shares-revealed'],
+  start: () => null,
+  observe(_, observation) {
+    const { round, survivors, threshold } = observation.data as Revealing;
+    if (survivors.length >= threshold) return satisfied;
+    const fact = factOf(observation, `${observation.node} revealed shares for ${survivors.join(', ')}`);
+    return violated(`a sum of ${survivors.length} is being unmasked in round ${round}, and the threshold is ${threshold}`, fact);
+  },
+};
+
+export const chargedBeforeRelease: Property<{ [worker: NodeId]: { readonly round: number; readonly isDue: boolean } }> = {
+  name: 'every release is charged first, within the budget',
+  kind: 'always',
+  watches: ['rows-opened', 'budget-charged', 'update-sent'],
+  start: () => ({}),
+  observe(state, observation) {
+    const { node, kind } = observation;
+    const { round, epsilon, budget, isCharged } = observation.data as {
+      round: number; epsilon: number; budget: number; isCharged: boolean;
+    };
+    if (kind === 'rows-opened') {
+      if (isCharged) state[node] = { round, isDue: true };
+      return irrelevant;
+    }
+    if (kind === 'budget-charged') {
+      state[node] = { round, isDue: false };
+      return epsilon <= budget ? satisfied : violated(`${node} exceeded a budget`, factOf(observation, `it spent ${epsilon} of ${budget}`));
+    }
+    const last = state[node];
+    if (last === undefined) return irrelevant;
+    if (last.round >= round && !last.isDue) return satisfied;
+    return violated(`${node} released an update without a charge`, factOf(observation, `${node} sent one in round ${round}`));
+  },
+};
+
+export const onlyWithConsent: Property<{ [worker: NodeId]: { [person: string]: Fact } }> = {
+  name: 'no row is used after its consent ended',
+  kind: 'always',
+  watches: ['consent-revoked', 'rows-deleted', 'rows-opened'],
+  start: () => ({}),
+  observe(state, observation) {
+    const { node, kind } = observation;
+    const { round, persons } = observation.data as { round: number; persons: readonly number[] };
+    const ended = (state[node] ??= {});
+    if (kind !== 'rows-opened') {
+      for (const person of persons) ended[`p${person}`] ??= factOf(observation, `the consent of person ${person} ended`);
+      return irrelevant;
+    }
+    const used = persons.find((person) => `p${person}` in ended);
+    if (used === undefined) return satisfied;
+    return violated(`${node} used rows of its person ${used}`, ended[`p${used}`]!, factOf(observation, `it opened them in round ${round}`));
+  },
+};
+
+export const unmaskedAfterDropouts: Property<null> = {
+  name: 'a sum was unmasked although workers dropped out',
+  kind: 'sometimes',
+  watches: ['sum-unmasked'],
+  start: () => null,
+  observe: (_, { data }) => (Number(data['revealers']) < Number(data['cohort']) && Number(data['groups']) > 0 ? satisfied : unmet),
+};

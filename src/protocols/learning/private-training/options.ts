@@ -1,0 +1,285 @@
+/** The keys `secureAggregation`, `privacy` and `consent` of the section `training`, and which combinations they refuse. */
+import * as Schema from 'effect/Schema';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
+import { noiseFor } from '../../../ml/privacy/accountant.ts';
+import { clipRange, countShareOf } from '../../../ml/privacy/adaptive-clipping.ts';
+import { contributionLength } from '../../../ml/privacy/contribution.ts';
+import { whyNotPrivate } from '../../../ml/privacy/dp-sgd.ts';
+import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
+import { parameterCount } from '../../../ml/models/models.ts';
+import type { Model } from '../../../ml/models/models.ts';
+import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
+import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { SectionRefused } from '../../define.ts';
+import { Delta, Epsilon, isWithin } from '../../personal-data/budget.ts';
+import type { Charge } from '../../personal-data/budget.ts';
+import { Name } from '../../personal-data/documents.ts';
+import { personsMax } from '../../personal-data/store.ts';
+import { described, DurationUs, Share, switchable, withDefault } from '../../quantities.ts';
+import { rememberedByText } from '../../remembered.ts';
+import { prepareSecureSum, SecureSumWords } from '../secure-sum/options.ts';
+import type { SecureSumOptions } from '../secure-sum/options.ts';
+import { workersPerRound } from '../training/participation.ts';
+import type { SelectionOptions } from '../training/participation.ts';
+import type { EnrolledWeights } from './enrolled-weights.ts';
+
+const optional = <Word extends Schema.Top>(word: Word, description: string): Schema.optionalKey<Word> =>
+  Schema.optionalKey(word).annotateKey({ description });
+const number = (minimum: number, maximum: number): Schema.Finite => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
+const Positive = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1));
+
+/** A charge may halve it (`chargeOf`), and must stay within the accountant's range. */
+const noiseRange = [2 * accountingRanges.noiseMultiplier[0], 1_000] as const;
+
+const PrivacyWords = Schema.Struct({
+  mechanism: described(Schema.Literals(['dp-sgd', 'dp-fedavg']), 'Noise in each step of a worker, or in the secure sum of each round.'),
+  epsilon: described(Epsilon, 'The budget of each person. A worker releases nothing that would exceed it.'),
+  delta: described(withDefault(Delta, 1e-5), 'δ of the guarantee; keep it well below 1 / persons.'),
+  clip: described(withDefault(number(clipRange.minimum, clipRange.maximum), 1), "The largest norm of a row's gradient, or of an update."),
+  noiseMultiplier: optional(number(...noiseRange), 'Deviation of the noise / clip; by default the least with which the budget lasts.'),
+  samplingRate: optional(Share, 'Poisson sampling. dp-sgd: of persons in a step, by default batch / persons. dp-fedavg: of workers.'),
+  adaptiveClip: optional(switchable(Schema.Struct({
+    quantile: described(withDefault(Share, '50%'), 'The share of updates that are to stay unclipped.'),
+    rate: described(withDefault(number(0, 10), 0.2), 'How fast the norm moves.'),
+  }), { share: 'quantile' }), 'dp-fedavg: clip is only the first norm, which then follows a private estimate of a quantile.'),
+  mock: optional(Schema.Boolean, 'For development: no noise and no charges, so not private. MOCK_DP=1 sets it.'),
+});
+
+const Withdrawal = Schema.Struct({
+  round: described(Positive, 'The first round without their rows.'),
+  workers: optional(Schema.Array(Schema.String), 'The workers whose persons withdraw; by default all.'),
+  persons: described(withDefault(Share, '100%'), "The share of each worker's persons, rounded up."),
+  delete: described(withDefault(Schema.Boolean, false), 'Whether their keys are destroyed too.'),
+});
+
+const ConsentWords = Schema.Struct({
+  purpose: described(withDefault(Name, 'training'), 'The purpose that a consent must name.'),
+  dataProduct: described(withDefault(Name, 'training-data'), 'The data product that a consent must name.'),
+  rows: described(
+    withDefault(Schema.Literals(['dealt', 'enrolled']), 'dealt'),
+    'dealt: shares of the data set, with made-up persons. enrolled: what `orrery privacy enrol` stored at each deployed worker.',
+  ),
+  rowsAt: optional(
+    Schema.Record(Schema.String, Positive.check(Schema.isLessThanOrEqualTo(1_000_000_000))),
+    "Of enrolled rows: how many each worker has, by its id. It limits the worker's weight; by default to 131,071 / workers.",
+  ),
+  rowsPerPerson: optional(Positive, "Of dealt rows: by default 1 under dp-sgd, and otherwise a worker's whole share."),
+  retention: optional(DurationUs, 'Of dealt rows: how long the made-up consents last; by default a year.'),
+  withdrawals: optional(Schema.Array(Withdrawal).check(Schema.isMaxLength(1_000)), 'Of dealt rows: persons who revoke their consent.'),
+});
+
+export const privateWords = {
+  secureAggregation: optional(switchable(SecureSumWords, { word: 'protocol' }), 'Aggregators see only sums of updates.'),
+  privacy: optional(switchable(PrivacyWords, { word: 'mechanism' }), 'Differential privacy, with a budget for each person.'),
+  consent: optional(
+    switchable(ConsentWords, { word: 'rows' }),
+    'Workers keep rows encrypted for each person, and train only on those that a consent covers.',
+  ),
+} as const;
+
+export type PrivateWords = Schema.Struct.Type<typeof privateWords>;
+
+export type ConsentOptions = typeof ConsentWords.Type;
+
+export type PrivacyOptions = typeof PrivacyWords.Type & {
+  readonly noiseMultiplier: number;
+  readonly samplingRate: number;
+  /** Noisy steps in a round. */
+  readonly steps: number;
+  /** dp-fedavg: the number of updates by which a group's sum is divided. */
+  readonly expected?: number;
+  /** With adaptive clipping: see ml/privacy/contribution. */
+  readonly countShare?: number;
+};
+
+export type PrivateOptions = {
+  readonly secureAggregation?: SecureSumOptions;
+  readonly privacy?: PrivacyOptions;
+  readonly consent?: ConsentOptions;
+  /** Only where updates are weighed by enrolled rows. */
+  readonly enrolledWeights?: EnrolledWeights;
+};
+
+/** Whether a node's configuration, or the sections of a scenario, have any of these keys. */
+export function isPrivate(config: ValueMap): boolean {
+  const { secureAggregation, privacy, consent } = (config['training'] ?? {}) as PrivateWords;
+  return (secureAggregation ?? privacy ?? consent) !== undefined;
+}
+
+export const sumsSecurely = ({ secureAggregation, privacy }: PrivateWords): boolean =>
+  secureAggregation !== undefined || privacy?.mechanism === 'dp-fedavg';
+
+/**
+ * What one round costs each of a worker's persons. An aggregator sees which workers take part, so their sampling amplifies nothing.
+ * One of several persons can move a clipped update by twice the norm.
+ */
+export function chargeOf({ mechanism, samplingRate, noiseMultiplier, steps }: PrivacyOptions, persons: number = 1): Charge {
+  if (mechanism === 'dp-sgd') return { samplingRate, noiseMultiplier, steps };
+  return { samplingRate: 1, noiseMultiplier: persons > 1 ? noiseMultiplier / 2 : noiseMultiplier, steps };
+}
+
+/** Whether a worker may hold more than one person. Under dp-fedavg each of them then pays more than the worker as a whole. */
+export const maySharePersons = ({ consent }: Pick<PrivateOptions, 'consent'>): boolean =>
+  consent?.rows === 'enrolled' || consent?.rowsPerPerson !== undefined;
+
+/** The other keys of the section. */
+type Words = PrivateWords & {
+  readonly rounds: number;
+  readonly batch: number;
+  readonly localEpochs: number;
+  readonly selection?: Omit<SelectionOptions, 'availability'> & { readonly availability?: string };
+  readonly clientMetrics?: boolean;
+  readonly clientTest?: number;
+  readonly trustedWorker?: string;
+};
+
+interface Training {
+  readonly model: Model;
+  readonly aggregate: AggregationRule;
+  readonly workers: number;
+  readonly rowsPerWorker: number;
+  /** Vectors of the model's length in an update. */
+  readonly vectors: number;
+  /** Whether workers carry personal layers or a strategy's state from round to round. */
+  readonly keepsState: boolean;
+}
+
+function refuse(message: string, ...path: string[]): never {
+  throw new SectionRefused(message, path);
+}
+
+function refuseLeaks({ selection, clientMetrics, clientTest }: Words, promise: string): void {
+  if (selection?.by === 'oort') refuse(`Oort is told each worker's loss, which ${promise} hides: select by random`, 'selection', 'by');
+  if (promise !== 'privacy' || !(clientMetrics || clientTest)) return;
+  refuse(
+    "a worker's own metrics have no noise, and no budget covers them: remove this key", clientMetrics ? 'clientMetrics' : 'clientTest',
+  );
+}
+
+function prepareConsent(words: Words, { workers, rowsPerWorker }: Training): ConsentOptions {
+  const consent = words.consent ?? Schema.decodeUnknownSync(ConsentWords)({});
+  if (consent.rows === 'enrolled') {
+    const idle = (['rowsPerPerson', 'retention', 'withdrawals'] as const).find((key) => key in consent);
+    if (idle !== undefined) {
+      refuse('enrolled rows have real persons and consents, which `orrery privacy` manages: remove this key', 'consent', idle);
+    }
+    return consent;
+  }
+  for (const worker of consent.withdrawals?.flatMap((one) => one.workers ?? []) ?? []) {
+    const index = parseNodeId(worker)?.index ?? workers;
+    if (index < workers && worker === makeNodeId('worker', index)) continue;
+    refuse(
+      `there is no worker ${JSON.stringify(worker)}: expected worker-00 to ${makeNodeId('worker', workers - 1)}`, 'consent', 'withdrawals',
+    );
+  }
+  const late = consent.withdrawals?.find(({ round }) => round > words.rounds);
+  if (late !== undefined) refuse(`the training ends with round ${words.rounds}, before round ${late.round}`, 'consent', 'withdrawals');
+  const { rowsPerPerson = words.privacy?.mechanism === 'dp-sgd' ? 1 : undefined } = consent;
+  if (rowsPerPerson !== undefined && rowsPerWorker / rowsPerPerson > personsMax) {
+    refuse(`a worker holds at most ${personsMax} persons: use more workers, or more rowsPerPerson`, 'consent');
+  }
+  return rowsPerPerson === undefined ? consent : { ...consent, rowsPerPerson };
+}
+
+/** Every run of a hunt asks for the same one. 0 if there is none. */
+const leastNoise = rememberedByText(64, (text) => noiseFor(...(JSON.parse(text) as Parameters<typeof noiseFor>)) ?? 0);
+
+/** The rounds that a budget is planned for. A worker that is sampled more often than mean + 2σ sits out the rest. */
+function roundsOfWorker({ rounds }: Words, share: number): number {
+  return Math.min(rounds, Math.ceil(rounds * share + 2 * Math.sqrt(rounds * share * (1 - share))));
+}
+
+function samplingOf(words: Words, { model, rowsPerWorker }: Training, consent: ConsentOptions): Omit<Charge, 'noiseMultiplier'> {
+  const { mechanism, samplingRate, adaptiveClip } = words.privacy!;
+  if (samplingRate !== undefined && samplingRate < 1e-6) refuse('a sampling rate must be at least 0.0001%', 'privacy', 'samplingRate');
+  if (mechanism === 'dp-fedavg') {
+    if (samplingRate === undefined || words.selection === undefined) return { samplingRate: samplingRate ?? 1, steps: 1 };
+    refuse(
+      'the accountant assumes Poisson sampling, but `selection` draws a fixed number by a public seed: remove one of the two', 'selection',
+    );
+  }
+  if (adaptiveClip !== undefined) refuse('only dp-fedavg adapts its clipping norm: remove this key', 'privacy', 'adaptiveClip');
+  const unfit = whyNotPrivate(model);
+  if (unfit !== undefined) refuse(unfit, 'privacy', 'mechanism');
+  if (samplingRate === undefined && consent.rows === 'enrolled') {
+    refuse('only a worker knows how many persons it has, so batch gives no sampling rate: set samplingRate', 'privacy');
+  }
+  const rate = samplingRate ?? Math.min(1, words.batch / Math.ceil(rowsPerWorker / consent.rowsPerPerson!));
+  return { samplingRate: rate, steps: Math.max(1, Math.round(words.localEpochs / rate)) };
+}
+
+function preparePrivacy(words: Words, training: Training, consent: ConsentOptions, perRound: number): PrivacyOptions {
+  refuseLeaks(words, 'privacy');
+  const given = words.privacy!;
+  const { mechanism, epsilon, delta } = given;
+  const sampling = samplingOf(words, training, consent);
+  const unit = chargeOf({ ...given, ...sampling, noiseMultiplier: 1 }, maySharePersons({ consent }) ? 2 : 1);
+  const steps = unit.steps * roundsOfWorker(words, perRound / training.workers);
+  if (steps > accountingRanges.steps[1]) refuse(`${steps} steps are too many to account for: raise samplingRate`, 'privacy');
+  const planned = [{ samplingRate: unit.samplingRate, steps }, { epsilon, delta }, 'pld'];
+  const least = given.noiseMultiplier ?? leastNoise(JSON.stringify(planned)) / unit.noiseMultiplier;
+  if (least === 0 || least > noiseRange[1]) {
+    refuse(`no noise multiplier up to ${noiseRange[1]} keeps this budget: raise it, or train fewer rounds`, 'privacy', 'epsilon');
+  }
+  const privacy = { ...given, ...sampling, noiseMultiplier: Math.max(least, noiseRange[0]) };
+  if (given.mock !== true && !isWithin([chargeOf(privacy)], { epsilon, delta })) {
+    refuse(`one round costs more than ε = ${epsilon}, so nothing could be released: raise or remove noiseMultiplier`, 'privacy', 'epsilon');
+  }
+  if (mechanism === 'dp-sgd') return privacy;
+  if (training.vectors > 1) refuse('dp-fedavg clips one vector, and this strategy sends two: take another one', 'strategy');
+  if (training.keepsState && maySharePersons({ consent })) {
+    const why = "what a worker keeps has no noise, and would carry a person's rows past their budget and consent";
+    refuse(`${why}: use dp-sgd, or no personal layers and a strategy without state at the workers`, 'privacy', 'mechanism');
+  }
+  const expected = perRound / (words.secureAggregation?.groups ?? 1);
+  return { ...privacy, expected, ...(given.adaptiveClip && { countShare: countShareOf(privacy.noiseMultiplier, expected) }) };
+}
+
+function prepareSums(words: Words, { aggregate, workers, model, vectors }: Training, perRound: number): SecureSumOptions {
+  refuseLeaks(words, 'secure aggregation');
+  if (words.selection?.availability !== undefined) {
+    refuse('secure aggregation does not read availability traces: take workers away by faults', 'selection', 'availability');
+  }
+  if (words.selection?.devices !== undefined) {
+    refuse('secure aggregation draws its workers without their reports: remove this key', 'selection', 'devices');
+  }
+  if (words.trustedWorker !== undefined) refuse('a rule sees only sums of groups, and no single worker: remove this key', 'trustedWorker');
+  const given = words.secureAggregation ?? Schema.decodeUnknownSync(SecureSumWords)({});
+  const unservable = refusalOf(aggregate, given.groups, 'Byzantine worker');
+  if (unservable !== undefined || (aggregate.name !== 'mean' && given.groups === 1)) {
+    const why = unservable ?? 'one sum leaves it nothing to compare';
+    refuse(
+      `the rule takes each group's sum as one update, and one worker can spoil a group (${why}): set more groups`, 'secureAggregation',
+    );
+  }
+  // A Poisson sample is next to never six deviations above its mean.
+  const most = words.selection === undefined ? Math.min(workers, Math.ceil(perRound + 6 * Math.sqrt(perRound))) : perRound;
+  return prepareSecureSum(given, Math.round(perRound), most, contributionLength(vectors * parameterCount(model)));
+}
+
+/** Throws `SectionRefused`. Each round of a secure sum has a selection, which lists the workers that hold keys. */
+export function preparePrivate(words: Words, training: Training): PrivateOptions & { readonly selection?: SelectionOptions } {
+  const poissonRate = words.privacy?.mechanism === 'dp-fedavg' ? words.privacy.samplingRate : undefined;
+  const perRound = poissonRate === undefined ? workersPerRound(words, training.workers) : poissonRate * training.workers;
+  const consent = (words.consent ?? words.privacy) && prepareConsent(words, training);
+  return {
+    ...(consent && { consent }),
+    ...(consent && words.privacy && { privacy: preparePrivacy(words, training, consent, perRound) }),
+    ...(sumsSecurely(words) && {
+      secureAggregation: prepareSums(words, training, perRound),
+      ...(words.selection === undefined && { selection: { by: 'random', fraction: 1 } }),
+    }),
+  };
+}
+
+/** Why these keys are unsafe on a real network. */
+export function whyUndeployable({ privacy, consent }: PrivateWords): string | undefined {
+  if (privacy?.mock === true) return 'privacy.mock (MOCK_DP=1) adds no noise, and is only for development: remove it';
+  if ((privacy ?? consent) === undefined || consent?.rows === 'enrolled') return undefined;
+  return 'every node holds the rows that are dealt, and their consents are made up: set consent.rows to enrolled';
+}
+
+export function privateAdvice({ privacy }: PrivateWords): readonly string[] {
+  return privacy?.mock === true ? ['MOCK_DP: this training adds no noise and charges no budget. Its model is not private.'] : [];
+}

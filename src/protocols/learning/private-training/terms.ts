@@ -1,0 +1,117 @@
+/** The terms of a training: all settings on which its artifact rests. Records and model files keep them. */
+import * as Schema from 'effect/Schema';
+import { sha256Pure } from '../../../crypto/digest.ts';
+import { toHex } from '../../../kernel/bytes.ts';
+import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
+import { CountSchema, DigestSchema } from '../../define.ts';
+import { Delta, Epsilon } from '../../personal-data/budget.ts';
+import type { TrainingOptions } from '../training/options.ts';
+import { provenanceMarks, trainedModelFile } from '../training/provenance.ts';
+import { maySharePersons } from './options.ts';
+
+const within = ([minimum, maximum]: readonly [number, number]): Schema.Finite =>
+  Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
+
+const Noise = Schema.Struct({
+  mechanism: Schema.Literals(['dp-sgd', 'dp-fedavg']),
+  epsilon: Epsilon,
+  delta: Delta,
+  clip: Schema.Finite.check(Schema.isGreaterThan(0)),
+  noiseMultiplier: within([2 * accountingRanges.noiseMultiplier[0], accountingRanges.noiseMultiplier[1]]),
+  samplingRate: within(accountingRanges.samplingRate),
+  steps: Schema.Int.check(Schema.isGreaterThan(0)),
+  colluders: CountSchema,
+  mock: Schema.Boolean,
+});
+
+const Origin = Schema.Struct({
+  firstWeights: Schema.Literals(['drawn', 'given', 'resumed']),
+  seedDigest: DigestSchema,
+  earlierRounds: CountSchema,
+  /** Whether the first weights have learned from enrolled rows. */
+  isPersonal: Schema.Boolean,
+});
+
+const Terms = Schema.Struct({
+  privacy: Schema.NullOr(Noise),
+  isEnrolled: Schema.Boolean,
+  sharesPersons: Schema.Boolean,
+  hasDataset: Schema.Boolean,
+  origin: Origin,
+});
+
+/** Null stands for a time in which an earlier Orrery trained, which recorded no terms. */
+export const RecordedTerms = Schema.NullOr(Terms);
+
+export type Noise = typeof Noise.Type;
+export type Terms = typeof Terms.Type;
+export type RecordedTerms = typeof RecordedTerms.Type;
+export type PrivateTerms = Terms & { readonly privacy: Noise };
+
+function noiseOf({ privacy, secureAggregation }: TrainingOptions): Noise | null {
+  if (privacy === undefined) return null;
+  const { mechanism, epsilon, delta, clip, noiseMultiplier, samplingRate, steps, mock = false } = privacy;
+  const colluders = mechanism === 'dp-fedavg' ? secureAggregation!.colluders : 0;
+  return { mechanism, epsilon, delta, clip, noiseMultiplier, samplingRate, steps, colluders, mock };
+}
+
+export function termsOf(options: TrainingOptions): Terms {
+  const { consent, train, start, resumed, seed, modelProvenance } = options;
+  const fresh = start === null ? 'drawn' : 'given';
+  return {
+    privacy: noiseOf(options),
+    isEnrolled: consent?.rows === 'enrolled',
+    sharesPersons: maySharePersons(options),
+    hasDataset: train !== null,
+    origin: {
+      firstWeights: resumed === undefined ? fresh : 'resumed',
+      seedDigest: start?.blob ?? toHex(sha256Pure(new TextEncoder().encode(String(seed)))),
+      earlierRounds: resumed?.round ?? 0,
+      isPersonal: modelProvenance?.startsPersonal === true,
+    },
+  };
+}
+
+/** Terms without noise support no claim. Leaving them out makes the file of a resumed run equal that of a whole one. */
+export const withoutNoise = 'none';
+
+export const termsText = (all: readonly RecordedTerms[]): string =>
+  (all.length > 0 && all.every((terms) => terms?.privacy === null) ? withoutNoise : JSON.stringify(all));
+
+/** The model file of federated rounds that all had the terms of these options. */
+export const federatedModelFile = (options: TrainingOptions, weights: Uint8Array): Uint8Array =>
+  trainedModelFile(options, weights, { [provenanceMarks.privacy]: termsText([termsOf(options)]) });
+
+export const isNoised = (terms: Terms): terms is PrivateTerms => terms.privacy !== null;
+
+/** Terms under which a round costs at least as much as under any of these, which have one mechanism. */
+export function weakestOf(all: readonly PrivateTerms[]): PrivateTerms {
+  const first = all[0]!;
+  const each = (key: Exclude<keyof Noise, 'mechanism' | 'mock'>): number[] => all.map(({ privacy }) => privacy[key]);
+  return {
+    ...first,
+    privacy: {
+      mechanism: first.privacy.mechanism,
+      epsilon: Math.max(...each('epsilon')),
+      delta: Math.max(...each('delta')),
+      clip: Math.max(...each('clip')),
+      noiseMultiplier: Math.min(...each('noiseMultiplier')),
+      samplingRate: Math.max(...each('samplingRate')),
+      steps: Math.max(...each('steps')),
+      colluders: Math.min(...each('colluders')),
+      mock: all.some(({ privacy }) => privacy.mock),
+    },
+    isEnrolled: all.every(({ isEnrolled }) => isEnrolled),
+    origin: (all.find(({ origin }) => origin.isPersonal || origin.earlierRounds > 0) ?? first).origin,
+  };
+}
+
+/** How one noise differs from another, as in "clip 2 instead of 1"; undefined if it does not. */
+export function noiseDifference(noise: Noise | null, other: Noise | null): string | undefined {
+  if (noise?.mechanism !== other?.mechanism) {
+    return `${noise?.mechanism ?? 'no noise'} instead of ${other?.mechanism ?? 'no noise'}`;
+  }
+  const others = new Map(Object.entries(other ?? {}));
+  const changed = Object.entries(noise ?? {}).filter(([key, value]) => value !== others.get(key));
+  return changed.map(([key, value]) => `${key} ${value} instead of ${others.get(key)}`).join(', ') || undefined;
+}

@@ -1,0 +1,49 @@
+/** What the committee agrees on beside the model. All of it is absent from a training that uses none of it. */
+import * as Schema from 'effect/Schema';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
+import { BlobRefSchema, CountSchema } from '../../define.ts';
+import { BestSchema } from '../training/early-stopping.ts';
+import type { Best } from '../training/early-stopping.ts';
+
+/** What a strategy's merge gives beside the model: its state for the next merge, and what workers get with the model. */
+export type ServerState = { readonly state?: BlobRef; readonly broadcast?: BlobRef };
+
+/** All that a round hands to the next. `history` is what selection by utility knows of the workers, `clip` the adaptive norm. */
+export type Carried = ServerState & { readonly history?: BlobRef; readonly best?: Best; readonly clip?: number };
+
+/** The workers of a round. Draw 1 selects them; each later draw adds workers in place of missing ones. */
+export type Selection = {
+  readonly round: number;
+  readonly draw: number;
+  /** Workers of the first draw, of which the quorum is a share. */
+  readonly size: number;
+  /** Workers of all draws so far, and their list (worker-lists.ts). */
+  readonly count: number;
+  readonly list: BlobRef;
+  /** Time since the first selection of the training, at which availability traces are read. */
+  readonly atUs: number;
+  /** The transcript of the round's secure sum. */
+  readonly sum?: BlobRef;
+};
+
+const optionalBlob = Schema.optionalKey(BlobRefSchema);
+export const serverStateFields = { state: optionalBlob, broadcast: optionalBlob } as const;
+export const optionalClip = Schema.optionalKey(Schema.Finite.check(Schema.isBetween(clipRange)));
+export const CarriedSchema = Schema.Struct({
+  ...serverStateFields, history: optionalBlob, best: Schema.optionalKey(BestSchema), clip: optionalClip,
+});
+export const SelectionSchema = Schema.Struct({
+  round: CountSchema, draw: CountSchema, size: CountSchema, count: CountSchema, list: BlobRefSchema, atUs: CountSchema, sum: optionalBlob,
+});
+
+type Defined<Fields> = { [Key in keyof Fields]?: Exclude<Fields[Key], undefined> };
+
+/** The fields that have a value: canonical bytes have no `undefined`. */
+export function defined<const Fields extends object>(fields: Fields): Defined<Fields> {
+  const kept: Partial<Fields> = {};
+  for (const key in fields) if (fields[key] !== undefined) kept[key] = fields[key];
+  return kept as Defined<Fields>;
+}
+
+export const serverStateOf = ({ state, broadcast }: ServerState): ServerState => defined({ state, broadcast });

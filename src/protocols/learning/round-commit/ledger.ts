@@ -1,0 +1,168 @@
+/**
+ * The committee's replicated state: the round, its model, the participating workers, and whether the training has
+ * ended.
+ *
+ * It is a fold over committed entries with the same result on every member. A late or duplicate command (a round closed
+ * by two leaders, a worker admitted again) has no effect.
+ */
+import type { Value } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { defined } from './carried.ts';
+import type { Selection } from './carried.ts';
+import type { HeldEntry } from './committee.ts';
+import type { AdmittedWorker, CheckpointState } from './messages.ts';
+import { workersMax } from './sizes.ts';
+
+export function firstLedger(): CheckpointState {
+  return { index: 0, term: 0, round: 0, model: null, modelBefore: null, workers: [], stopReason: null };
+}
+
+/** Applies the committed entry that directly follows those already in `ledger`. */
+export function applyEntry(ledger: CheckpointState, { index, term, decree, model, state, broadcast }: HeldEntry): CheckpointState {
+  const next = { ...ledger, index, term };
+  if (ledger.stopReason !== null) return next;
+  switch (decree.kind) {
+    case 'termBegun':
+      return next;
+    case 'trainingBegun':
+      return ledger.model === null ? { ...next, model, ...decree.resumed } : next;
+    case 'workersAdmitted':
+      return { ...next, workers: admit(ledger.workers, decree.workers, decree.among) };
+    case 'workerRemoved':
+      return { ...next, workers: remove(ledger.workers, decree.worker, decree.reason) };
+    case 'workersSelected': {
+      const { selection } = decree;
+      const isNext = selection.round === ledger.round + 1 && selection.draw === (openSelection(ledger)?.draw ?? 0) + 1;
+      return isNext ? { ...next, selection } : next;
+    }
+    case 'roundClosed': {
+      if (ledger.model === null || decree.round !== ledger.round + 1) return next;
+      const { round, history, best, clip, earlyEnd } = decree;
+      const handedOn = defined({ state, broadcast, history, best, clip });
+      const carried = ledger.carried === undefined && Object.keys(handedOn).length === 0 ? undefined : handedOn;
+      return { ...next, round, model, modelBefore: ledger.model, ...defined({ carried, earlyEnd }) };
+    }
+    case 'trainingStopped': {
+      // No round follows, and a checkpoint's header cannot fit both these fields and the reason.
+      const { carried: _carried, selection: _selection, ...rest } = next;
+      return { ...rest, stopReason: decree.reason };
+    }
+  }
+}
+
+/** The selection of the open round; undefined until one is decided, and where all workers train in every round. */
+export const openSelection = ({ selection, round }: CheckpointState): Selection | undefined =>
+  (selection?.round === round + 1 ? selection : undefined);
+
+/** The number of workers of which the open round's quorum is a share. */
+export const quorumBaseOf = (ledger: CheckpointState): number => Math.min(countTakingPart(ledger), openSelection(ledger)?.size ?? Infinity);
+
+type Workers = readonly AdmittedWorker[];
+
+/**
+ * An index of a worker list, so that no step has to scan it. Workers keep their positions, so a list shares `places`
+ * with longer lists derived from it and must ignore positions beyond its own end.
+ */
+interface WorkerIndex {
+  readonly places: Map<NodeId, number>;
+  readonly takingPart: number;
+  /** If two lists share this object, the shorter is a prefix of the longer. */
+  readonly stem: object;
+}
+
+const indexes = new WeakMap<Workers, WorkerIndex>();
+
+const placesOf = (rows: Workers): Map<NodeId, number> => new Map(rows.map(({ worker }, place) => [worker, place]));
+
+function indexOf(rows: Workers): WorkerIndex {
+  let index = indexes.get(rows);
+  if (index === undefined) {
+    index = { places: placesOf(rows), takingPart: rows.filter(({ removed }) => removed === '').length, stem: {} };
+    indexes.set(rows, index);
+  }
+  return index;
+}
+
+/** Admits workers that are new, or that left; the latter keep their positions in the order of admission. */
+function admit(before: Workers, workers: readonly NodeId[], among: number): Workers {
+  const index = indexOf(before);
+  // Another list may have been made from this one already, as under a checker.
+  const places = index.places.size === before.length ? index.places : placesOf(before);
+  const rows = before.slice();
+  let admitted = 0;
+  for (const worker of workers) {
+    const place = places.get(worker) ?? rows.length;
+    if (place < rows.length ? rows[place]!.removed !== 'left' : place >= workersMax) continue;
+    rows[place] = { worker, among, removed: '' };
+    places.set(worker, place);
+    admitted += 1;
+  }
+  if (admitted === 0) return before;
+  const hasOnlyGrown = places === index.places && rows.length === before.length + admitted;
+  indexes.set(rows, { places, takingPart: index.takingPart + admitted, stem: hasOnlyGrown ? index.stem : {} });
+  return rows;
+}
+
+function remove(before: Workers, worker: NodeId, reason: string): Workers {
+  const index = indexOf(before);
+  const place = index.places.get(worker) ?? before.length;
+  const row = before[place];
+  if (row?.removed !== '') return before;
+  const rows = before.with(place, { ...row, removed: reason });
+  indexes.set(rows, { places: index.places, takingPart: index.takingPart - 1, stem: {} });
+  return rows;
+}
+
+/** The committed admission of a worker; undefined when it was never admitted. */
+export function admissionOf({ workers }: CheckpointState, worker: NodeId): AdmittedWorker | undefined {
+  const place = indexOf(workers).places.get(worker);
+  return place === undefined ? undefined : workers[place];
+}
+
+export const takesPart = (ledger: CheckpointState, worker: NodeId): boolean => admissionOf(ledger, worker)?.removed === '';
+export const countTakingPart = ({ workers }: CheckpointState): number => indexOf(workers).takingPart;
+
+/** The workers that take part in one of two ledgers only, as the later one has them, in the order of admission. */
+export function changedWorkers({ workers: earlier }: CheckpointState, { workers: later }: CheckpointState): Workers {
+  const changed: AdmittedWorker[] = [];
+  const shared = indexOf(earlier).stem === indexOf(later).stem ? earlier.length : 0;
+  for (let place = shared; place < later.length; place += 1) {
+    const row = later[place]!;
+    if (row !== earlier[place] && (row.removed === '') !== (earlier[place]?.removed === '')) changed.push(row);
+  }
+  return changed;
+}
+
+/** The workers that take part, in the order of admission. */
+export function takingPart({ workers }: CheckpointState): readonly NodeId[] {
+  return workers.filter(({ removed }) => removed === '').map(({ worker }) => worker);
+}
+
+/** Rows of one chunk. */
+const rowsPerChunkMax = 24;
+/** Characters of one chunk's rows, so that the record stays below the 1 KiB of an inline value. */
+const charactersPerChunkMax = 720;
+/** The encoding overhead of a row in bytes: three item headers, the row's header, and the number. */
+const bytesPerRow = 9;
+
+type Row = readonly [worker: string, among: number, removed: string];
+/** The workers of a ledger for the disk: as many in each record as fit. */
+export function rowsOf(workers: readonly AdmittedWorker[]): readonly (readonly Row[])[] {
+  const chunks: Row[][] = [];
+  let room = 0;
+  for (const { worker, among, removed } of workers) {
+    const cost = worker.length + removed.length + bytesPerRow;
+    if (cost > room || chunks.at(-1)?.length === rowsPerChunkMax) {
+      chunks.push([]);
+      room = charactersPerChunkMax;
+    }
+    chunks.at(-1)!.push([worker, among, removed]);
+    room -= cost;
+  }
+  return chunks;
+}
+
+/** The workers of such records. */
+export function workersIn(rows: readonly Value[]): readonly AdmittedWorker[] {
+  return (rows as readonly (readonly Row[])[]).flat().map(([worker, among, removed]) => ({ worker, among, removed }));
+}

@@ -1,0 +1,226 @@
+/**
+ * The client of a secure sum, as acts of its vault. It assumes that the server lies, and keeps three rules:
+ *
+ * 1. It masks one vector in a round, also across restarts. A second one could enter a second sum, and the difference would reveal it.
+ * 2. It signs one list of survivors for that vector.
+ * 3. It reveals shares only for that list, and only if a quorum signed it (the consistency round of Bonawitz et al., CCS 2017).
+ *
+ * Masks and their secrets stay in memory, so a client that restarts drops out of the sum.
+ */
+import { ActRefused, defineAct } from '../../../crypto/acts.ts';
+import type { ActContext } from '../../../crypto/acts.ts';
+import { signatureBytes } from '../../../crypto/identity.ts';
+import { keyBytes } from '../../../crypto/primitives.ts';
+import { assert } from '../../../kernel/assert.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
+import { encode } from '../../../kernel/codec.ts';
+import { parseNodeId } from '../../../kernel/ids.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import {
+  advertBytes, contextOf, digestOfSum, isSignedAdvert, readAdvert, readSum, readTable, schemeOf, sealedShareBytes, survivorsStatement,
+  writeAdvert,
+} from './bodies.ts';
+import type { SumAsked, SumStep } from './messages.ts';
+import type { SecureSumOptions } from './options.ts';
+import { groupsOf, holdersOf, isQuorum } from './rules.ts';
+import type { Group, Sum } from './rules.ts';
+import type { BySeat, Commitment, Secrets } from './scheme.ts';
+import { bytesOfWords } from './words.ts';
+
+/** The reasons for which a client refuses, each in words. */
+export const sumRefusals = {
+  malformedRequest: 'the request is malformed',
+  foreignSum: 'the sum has another length, lacks this worker, or names nodes of another role',
+  staleSum: 'this worker has joined a later sum',
+  unknownSum: 'this worker has no keys for the sum, as after a restart',
+  alreadyMasked: 'this worker has masked an update in this round already',
+  outOfOrder: 'an earlier step of the sum is missing',
+  changedRequest: 'the server asked for one step in two different ways',
+  belowThreshold: 'fewer workers than the threshold are left',
+  badKeys: 'keys of a neighbour are invalid or not signed by it',
+  badShare: 'a share does not fit its dealer',
+  unknownSurvivor: 'the list of survivors lacks this worker, or names one that dealt no share',
+  inconsistentSurvivors: 'too few workers signed the same list of survivors',
+} as const;
+
+function refuse(reason: keyof typeof sumRefusals): never {
+  throw new ActRefused(reason);
+}
+
+const handles = { session: 'secure-sum/session', lastMasked: 'secure-sum/last-masked' } as const;
+
+/** The entry of a client that does not know which rounds it has masked. */
+export const everyRoundMasked = { [handles.lastMasked]: Number.MAX_SAFE_INTEGER } as const;
+
+/** `receivingKey` opens the share that this neighbour deals. */
+type Neighbour = Commitment & { readonly seat: number; readonly receivingKey: Uint8Array };
+
+type Session = {
+  readonly options: SecureSumOptions;
+  readonly sum: Sum;
+  readonly group: Group;
+  readonly seat: number;
+  /** Null once the vector is masked. */
+  readonly secrets: (Secrets & { readonly cipherSecret: Uint8Array }) | null;
+  /** A repeated request gets the same answer. */
+  readonly answered: { readonly [step in SumStep]?: { readonly request: BlobRef; readonly answer: BlobRef } };
+  readonly context?: Uint8Array;
+  /** The holders that published keys; after `deliver`, those that also dealt. This client is among them. */
+  readonly neighbours?: readonly Neighbour[];
+  readonly survivors?: readonly number[];
+};
+
+type Step = { readonly session: Session; readonly answer: Uint8Array };
+
+export type ClientInput = {
+  readonly options: SecureSumOptions;
+  readonly self: NodeId;
+  /** The words of this client's vector. */
+  readonly length: number;
+  readonly request: SumAsked;
+};
+
+const none = new Uint8Array(0);
+/** Each key seals one share. */
+const nonce = new Uint8Array(12);
+
+function advertise({ options, self, length, request }: ClientInput, vault: ActContext): Step {
+  const sum = readSum(vault.blobs.read(request.body));
+  if (sum?.round !== request.round || sum.attempt !== request.attempt) refuse('malformedRequest');
+  const role = parseNodeId(self)?.role;
+  const group = groupsOf(options, sum).find(({ members }) => members.includes(self));
+  if (group === undefined || sum.length !== length || sum.clients.some((one) => parseNodeId(one)?.role !== role)) refuse('foreignSum');
+  if (sum.round <= ((vault.get(handles.lastMasked) ?? -1) as number)) refuse('alreadyMasked');
+  if (!isQuorum(group, [...group.members.keys()])) refuse('belowThreshold');
+  const { primitives } = vault;
+  const [seed, maskSecret, cipherSecret] = [vault.random(keyBytes), vault.random(keyBytes), vault.random(keyBytes)];
+  const answer = writeAdvert(vault, digestOfSum(vault, options, sum), {
+    cipherKey: primitives.publicKey(cipherSecret), maskKey: primitives.publicKey(maskSecret), seedDigest: primitives.hash('SHA256', seed),
+  });
+  const secrets = { seed, maskSecret, cipherSecret };
+  return { session: { options, sum, group, seat: group.members.indexOf(self), secrets, answered: {} }, answer };
+}
+
+function deal(session: Session, request: Uint8Array, vault: ActContext): Step {
+  const { options, sum, group, seat, answered } = session;
+  const { primitives } = vault;
+  const secrets = session.secrets ?? refuse('outOfOrder');
+  const adverts = readTable(request, group, advertBytes) ?? refuse('malformedRequest');
+  if (!equalBytes(adverts.get(seat) ?? none, vault.blobs.read(answered.keys!.answer))) refuse('badKeys');
+  if (!isQuorum(group, [...adverts.keys()])) refuse('belowThreshold');
+  const sumDigest = digestOfSum(vault, options, sum);
+  const context = contextOf(vault, sumDigest, request);
+  const shares = schemeOf(options).deal(vault, group, seat, secrets);
+  const neighbours: Neighbour[] = [];
+  const sealed = holdersOf(group, seat).flatMap((holder, index) => {
+    const advert = adverts.get(holder);
+    if (advert === undefined) return [];
+    const { cipherKey, ...commitment } = readAdvert(advert);
+    const shared = isSignedAdvert(vault, sumDigest, group.members[holder]!, advert) && primitives.agree(secrets.cipherSecret, cipherKey);
+    if (!shared) refuse('badKeys');
+    const [upwards, downwards] = primitives.deriveKeys('SHA256', context, shared, encode([seat, holder].sort((a, b) => a - b)), 2);
+    neighbours.push({ ...commitment, seat: holder, receivingKey: holder <= seat ? upwards! : downwards! });
+    return [primitives.seal('ChaChaPoly', seat <= holder ? upwards! : downwards!, nonce, none, shares[index]!)];
+  });
+  return { session: { ...session, context, neighbours }, answer: concatBytes(...sealed) };
+}
+
+function openShares({ options, group, neighbours }: Session, request: Uint8Array, { primitives }: ActContext): BySeat<Uint8Array> {
+  if (neighbours === undefined) refuse('outOfOrder');
+  const sealed = readTable(request, group, sealedShareBytes(options, group)) ?? refuse('malformedRequest');
+  return new Map(Array.from(sealed, ([dealer, bytes]) => {
+    const key = neighbours.find(({ seat }) => seat === dealer)?.receivingKey;
+    return [dealer, (key && primitives.open('ChaChaPoly', key, nonce, none, bytes)) ?? refuse('badShare')];
+  }));
+}
+
+/** The shares stay in their encrypted blob, because those of LightSecAgg are larger than the vector. */
+function receive(session: Session, request: Uint8Array, vault: ActContext): Step {
+  const held = openShares(session, request, vault);
+  if (!held.has(session.seat)) refuse('badShare');
+  // With fewer, a server could name all of them as dropped out, and so remove every pairwise mask.
+  if (held.size < session.group.sharesNeeded) refuse('belowThreshold');
+  return { session: { ...session, neighbours: session.neighbours!.filter(({ seat }) => held.has(seat)) }, answer: none };
+}
+
+function confirm(session: Session, request: Uint8Array, vault: ActContext): Step {
+  const { group, seat, secrets, context, neighbours } = session;
+  if (secrets !== null) refuse('outOfOrder');
+  const survivors = [...(readTable(request, group, 0) ?? refuse('malformedRequest')).keys()];
+  if (!isQuorum(group, survivors)) refuse('belowThreshold');
+  const isKnown = (holder: number): boolean => !survivors.includes(holder) || neighbours!.some((one) => one.seat === holder);
+  if (!survivors.includes(seat) || !holdersOf(group, seat).every(isKnown)) refuse('unknownSurvivor');
+  return { session: { ...session, survivors }, answer: vault.signatures.sign(survivorsStatement(context!, survivors)) };
+}
+
+function reveal(session: Session, request: Uint8Array, vault: ActContext): Step {
+  const { options, group, context, answered } = session;
+  const survivors = session.survivors ?? refuse('outOfOrder');
+  const statement = survivorsStatement(context!, survivors);
+  const signers: number[] = [];
+  for (const [seat, signature] of readTable(request, group, signatureBytes) ?? refuse('malformedRequest')) {
+    if (!survivors.includes(seat) || !vault.signatures.verify(group.members[seat]!, statement, signature)) continue;
+    signers.push(seat);
+    if (!isQuorum(group, signers)) continue;
+    const held = openShares(session, vault.blobs.read(answered.deliver!.request), vault);
+    return { session, answer: schemeOf(options).reveal(group, held, survivors) };
+  }
+  return refuse('inconsistentSurvivors');
+}
+
+const laterSteps = { shares: deal, deliver: receive, confirm, unmask: reveal } as const;
+
+/** What an answer gives away. `of` are the clients whose shares it is about; only `survivors` are in the sum. */
+export type Revealed = {
+  readonly of: readonly NodeId[];
+  readonly survivors: readonly NodeId[];
+  readonly threshold: number;
+  readonly sharesNeeded: number;
+};
+
+export type ClientAnswer = { readonly body: BlobRef; readonly revealed?: Revealed };
+
+function revealedBy({ group: { members, threshold, sharesNeeded }, neighbours, survivors }: Session): Revealed {
+  return {
+    of: neighbours!.map(({ seat }) => members[seat]!), survivors: survivors!.map((seat) => members[seat]!), threshold, sharesNeeded,
+  };
+}
+
+export const answerRequest = defineAct('secure-sum/answer', (input: ClientInput, vault): ClientAnswer => {
+  const { round, attempt, step, body } = input.request;
+  const known = vault.get(handles.session) as Session | undefined;
+  const order = known === undefined ? 1 : round - known.sum.round || attempt - known.sum.attempt;
+  if (order < 0) refuse('staleSum');
+  if (order > 0 && step !== 'keys') refuse('unknownSum');
+  const earlier = order === 0 ? known!.answered[step] : undefined;
+  if (earlier?.request.blob === body.blob) return { body: earlier.answer };
+  // Another leader may bring other signatures of the same list, which lead to the same answer.
+  if (earlier !== undefined && step !== 'unmask') refuse('changedRequest');
+  const { session, answer } = step === 'keys' ? advertise(input, vault) : laterSteps[step](known!, vault.blobs.read(body), vault);
+  const written = vault.blobs.write(answer);
+  vault.put(handles.session, { ...session, answered: { ...session.answered, [step]: { request: body, answer: written } } }, 'memory');
+  return step === 'unmask' ? { body: written, revealed: revealedBy(session) } : { body: written };
+});
+
+/** For the owner of a stopped client, whose next training counts its rounds from 1 again. */
+export const forgetRounds = (vault: ActContext): void => vault.forget(handles.lastMasked);
+
+/** The sum of a round for which this client can mask a vector now. Throws `ActRefused`. */
+export function awaitingVector(vault: ActContext, round: number): Pick<Session, 'sum' | 'group'> {
+  if (round <= ((vault.get(handles.lastMasked) ?? -1) as number)) refuse('alreadyMasked');
+  const session = vault.get(handles.session) as Session | undefined;
+  return session?.sum.round === round && session.answered.deliver !== undefined ? session : refuse('unknownSum');
+}
+
+/** Masks `vector` in place, within an act. The round is on disk before the result leaves the vault. Throws `ActRefused`. */
+export function maskVector(vault: ActContext, round: number, vector: BigUint64Array): BlobRef {
+  const session = awaitingVector(vault, round) as Session;
+  const { options, group, seat, secrets, neighbours } = session;
+  assert(vector.length === group.length, 'a vector has the length of its sum');
+  const others = new Map(neighbours!.filter((one) => one.seat !== seat).map((one) => [one.seat, one]));
+  if (!schemeOf(options).mask(vault.primitives, group, seat, secrets!, others, vector)) refuse('badKeys');
+  vault.put(handles.session, { ...session, secrets: null }, 'memory');
+  vault.put(handles.lastMasked, round, 'disk');
+  return vault.blobs.write(bytesOfWords(vector));
+}

@@ -1,0 +1,107 @@
+/** What a scenario may set for a secure sum, and the calculation that its thresholds must pass. */
+import * as Schema from 'effect/Schema';
+import { sharesMax } from '../../../crypto/shamir.ts';
+import { limits } from '../../../kernel/limits.ts';
+import { SectionRefused } from '../../define.ts';
+import { DurationUs, withDefault } from '../../quantities.ts';
+import { wordBytes } from './words.ts';
+
+/** Their names must fit into one frame. */
+export const clientsMax = 1024;
+export const holdersMax = sharesMax;
+
+const count = (minimum: number): Schema.Int => Schema.Int.check(Schema.isBetween({ minimum, maximum: clientsMax }));
+const about = (description: string): { description: string } => ({ description });
+
+export const SecureSumWords = Schema.Struct({
+  protocol: withDefault(Schema.Literals(['secagg', 'secagg+', 'lightsecagg']), 'secagg')
+    .annotateKey(about('Masks between all pairs (Bonawitz et al.), between neighbours on a graph, or coded masks.')),
+  threshold: Schema.optionalKey(count(2))
+    .annotateKey(about('How many workers of a group must stay to the end; no sum of fewer is revealed. By default the least safe number.')),
+  colluders: withDefault(count(0), 0).annotateKey(about('How many workers may give all their secrets to the aggregators.')),
+  neighbours: Schema.optionalKey(count(2)).annotateKey(about('Of secagg+: with how many others a worker shares masks; an even number.')),
+  groups: withDefault(count(1), 1).annotateKey(about('How many separate sums a round has, for a robust rule to compare.')),
+  stepTimeout: withDefault(DurationUs, '2s').annotateKey(
+    about('After how long without any answer a step goes on without the missing ones.'),
+  ),
+});
+
+export type SecureSumOptions = typeof SecureSumWords.Type & { readonly threshold: number };
+
+/** The least t with 2t > n + colluders: any two sets of t clients then have an honest one in common. */
+export const safeThreshold = (clients: number, colluders: number): number => Math.floor((clients + colluders) / 2) + 1;
+
+function refuse(key: string, message: string): never {
+  throw new SectionRefused(message, ['secureAggregation', key]);
+}
+
+function neighboursFor({ neighbours, colluders }: typeof SecureSumWords.Type, size: number): number {
+  const least = 2 * (colluders + 1);
+  const chosen = neighbours ?? least + 2 * (32 - Math.clz32(size));
+  if (chosen % 2 === 1) refuse('neighbours', `a worker has as many neighbours on its left as on its right: use ${chosen + 1}`);
+  if (chosen < least) {
+    refuse(
+      'neighbours', `${colluders} colluders could fill one side of ${chosen} neighbours: use at least 2 × (${colluders} + 1) = ${least}`,
+    );
+  }
+  if (chosen >= holdersMax) refuse('neighbours', `${chosen} neighbours are too many: use at most ${holdersMax - 1}, or more groups`);
+  return chosen;
+}
+
+/** The keys or small shares of all clients, with the padding of LightSecAgg's. */
+export const tablesBytesMax = 1_024 * clientsMax;
+
+/**
+ * The most bytes of a request or answer, for vectors of `length` words. LightSecAgg gives each of fewer than 2U holders a share of
+ * 1 / (U − T) of the vector. A larger group has a larger U, and so stays below the bound.
+ */
+export function largestBodyOf(options: Pick<SecureSumOptions, 'protocol' | 'threshold' | 'colluders'>, length: number): number {
+  const { protocol, threshold, colluders } = options;
+  return tablesBytesMax + (protocol === 'lightsecagg' ? Math.ceil((2 * threshold * length * wordBytes) / (threshold - colluders)) : 0);
+}
+
+function refuseLargeBlobs(options: SecureSumOptions, length: number): void {
+  const beyond = (bytes: number): string => `${Math.ceil(bytes / 1_048_576)} MiB, and a blob holds ${limits.blobBytesMax / 1_048_576}`;
+  const [sums, body] = [options.groups * length * wordBytes, largestBodyOf(options, length)];
+  if (sums > limits.blobBytesMax) {
+    refuse('groups', `the masked sums of ${options.groups} groups take ${beyond(sums)}: use fewer groups or a smaller model`);
+  }
+  if (body > limits.blobBytesMax) {
+    refuse('protocol', `the shares of one worker could take ${beyond(body)}: raise threshold − colluders, or use secagg`);
+  }
+}
+
+/**
+ * Fills in the defaults for sums of `length` words that are planned for `clients` clients, and have `most` at most. A larger group than
+ * planned raises its own threshold. Throws `SectionRefused`.
+ */
+export function prepareSecureSum(
+  words: typeof SecureSumWords.Type, clients: number, most: number = clients, length: number = 0,
+): SecureSumOptions {
+  const { protocol, colluders, groups } = words;
+  const [size, largest] = [Math.floor(clients / groups), Math.ceil(most / groups)];
+  if (most > clientsMax) refuse('protocol', `a secure sum takes at most ${clientsMax} workers, not ${most}: select fewer for a round`);
+  if (size < colluders + 2) {
+    const key = groups > 1 ? 'groups' : 'colluders';
+    refuse(
+      key, `a sum of ${size} with ${colluders} colluders hides nothing, since it needs 2 honest workers: use more workers or fewer ${key}`,
+    );
+  }
+  if (words.stepTimeout === 0) refuse('stepTimeout', 'no worker can answer in no time: 2s is usual');
+  const least = safeThreshold(size, colluders);
+  const { threshold = least } = words;
+  if (threshold < least) {
+    refuse('threshold', `a lying aggregator could unmask a worker: 2 × threshold must exceed ${size} workers + ${colluders} colluders, `
+      + `but 2 × ${threshold} = ${2 * threshold}. Use at least ${least}, which lets ${size - least} drop out if the quorum allows it`);
+  }
+  if (threshold > size) refuse('threshold', `a sum of ${size} workers never reaches a threshold of ${threshold}: use ${least} to ${size}`);
+  refuseLargeBlobs({ ...words, threshold }, length);
+  if (protocol === 'secagg+') return { ...words, threshold, neighbours: neighboursFor(words, size) };
+  if (words.neighbours !== undefined) {
+    refuse('neighbours', `in ${protocol} all workers are neighbours: remove it, or use protocol: secagg+`);
+  }
+  if (largest > holdersMax) {
+    refuse('protocol', `${protocol} takes ${holdersMax} workers in a group, not ${largest}: use secagg+ or more groups`);
+  }
+  return { ...words, threshold };
+}

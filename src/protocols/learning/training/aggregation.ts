@@ -1,0 +1,183 @@
+/**
+ * Scenario options for the aggregation rule, and their validation.
+ *
+ * src/ml/rules/aggregation-rule.ts lists the rules and their requirements. A round never closes with fewer updates than
+ * its rule needs, even if the quorum is smaller.
+ */
+import * as Schema from 'effect/Schema';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { childKey, seedKey } from '../../../kernel/draws.ts';
+import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
+import { isModulePath } from '../../../kernel/modules.ts';
+import { TaskRefused } from '../../../kernel/tasks.ts';
+import { decodeDataset, encodeDataset, selectSamples } from '../../../ml/data/dataset.ts';
+import { parameterCount } from '../../../ml/models/models.ts';
+import type { Model } from '../../../ml/models/models.ts';
+import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
+import {
+  aggregationFields, aggregationRuleNames, aggregationRuleOf, hasBuckets, leastUpdates, preAggregationNames, preAggregationsMax, refusalOf,
+} from '../../../ml/rules/aggregation-rule.ts';
+import type { AggregationRule, AggregationRuleName, PreAggregation, RobustRule } from '../../../ml/rules/aggregation-rule.ts';
+import { leastOfOwnRule, tryOwnRule } from '../../../ml/rules/own-rule.ts';
+import type { RootTraining } from '../../../ml/rules/root-training.ts';
+import { excessOf } from '../../../ml/rules/rule-work.ts';
+import type { LocalOptions } from '../../../ml/strategies/schedules.ts';
+import { permutation, streamOf } from '../../../ml/streams.ts';
+import { SectionRefused } from '../../define.ts';
+import type { PrepareInput } from '../../define.ts';
+import { withDefault } from '../../quantities.ts';
+import { quorumOf } from './rules.ts';
+
+export type { OwnRule, OwnRuleContext } from '../../../ml/rules/own-rule.ts';
+
+const about = (text: string) => ({ description: text });
+const optional = <Word extends Schema.Top>(word: Word, text: string): Schema.optionalKey<Word> =>
+  Schema.optionalKey(word).annotateKey(about(text));
+
+const fileForm = 'the path of a TypeScript file';
+const RuleFile = Schema.String.annotate({ expected: fileForm, description: fileForm })
+  .check(Schema.isPattern(/\.[cm]?[jt]s$/u, { expected: fileForm }));
+const Step = Schema.Literals(preAggregationNames);
+
+/** The part of the section `training` that is about the rule. */
+export const aggregationWords = {
+  aggregate: withDefault(Schema.Union([Schema.Literals(aggregationRuleNames), RuleFile]), 'mean')
+    .annotateKey(about('The rule by which updates become one.')),
+  byzantine: withDefault(aggregationFields.byzantine, 0)
+    .annotateKey(about('f: how many of the updates may be Byzantine. Every rule but the mean uses it.')),
+  clippingRadius: withDefault(aggregationFields.clippingRadius, 1)
+    .annotateKey(about('Centered clipping: how far from the last aggregate an update counts in full.')),
+  clippingIterations: withDefault(aggregationFields.clippingIterations, 3).annotateKey(about('Centered clipping: steps a round.')),
+  smoothing: withDefault(aggregationFields.smoothing, 1e-6)
+    .annotateKey(about('Geometric median: the lower bound on distances.')),
+  smoothingIterations: withDefault(aggregationFields.smoothingIterations, 8).annotateKey(about('Geometric median: steps a round.')),
+  preAggregate: optional(
+    Schema.Union([Step, Schema.Array(Step).check(Schema.isMaxLength(preAggregationsMax))]), 'Steps that updates pass before the rule.',
+  ),
+  bucketSize: optional(aggregationFields.bucketSize, 'Bucketing: updates in a bucket; 2 by default.'),
+  dncFilter: optional(aggregationFields.dncFilter, 'DnC: an iteration drops this multiple of byzantine; 1 by default.'),
+  dncCoordinates: optional(aggregationFields.dncCoordinates, 'DnC: coordinates that an iteration draws; 10000 by default.'),
+  dncIterations: optional(aggregationFields.dncIterations, 'DnC: iterations a round; 1 by default.'),
+  trustedWorker: optional(Schema.String, 'MoNNA: the worker whose update is trusted; by default the one nearest to the median.'),
+  rootSamples: optional(
+    Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000_000 })), 'FLTrust: samples of the root data set; 100 by default.',
+  ),
+  aggregateOptions: optional(aggregationFields.options, 'What the rule of a TypeScript file gets as its options.'),
+} as const;
+
+const AggregationWords = Schema.Struct(aggregationWords);
+type AggregationWords = typeof AggregationWords.Type;
+
+/** The rule that a section describes, without what `prepareAggregation` takes from data and files. */
+export function ruleOf(words: AggregationWords): AggregationRule {
+  const { aggregate, byzantine, bucketSize: size = 2, aggregateOptions: options = {} } = words;
+  const steps = [words.preAggregate ?? []].flat().map((name): PreAggregation => (name === 'bucketing' ? { name, size } : { name }));
+  const rule: AggregationRule = isModulePath(aggregate)
+    ? { name: 'file', byzantine, file: aggregate, module: '', options, least: 1 }
+    : aggregationRuleOf(aggregate as AggregationRuleName, words);
+  if (steps.length === 0) return rule;
+  // A mixed update has no number of samples to be weighed by.
+  return rule.name === 'mean' ? { name: 'average', byzantine, preAggregate: steps } : { ...rule, preAggregate: steps };
+}
+
+/** The path of the user's rule, if the section names one. */
+export function aggregationModules({ aggregate }: Pick<AggregationWords, 'aggregate'>): readonly string[] {
+  return isModulePath(aggregate) ? [aggregate] : [];
+}
+
+/** The other prepared options that a rule depends on. */
+interface Training extends LocalOptions {
+  readonly seed: number;
+  readonly model: Model;
+  readonly train: BlobRef | null;
+}
+
+type Input = PrepareInput & { readonly read: (written: BlobRef) => Uint8Array };
+
+/** Scenarios may use these at any size, as long as no step comes before them (docs/compatibility.md). */
+const unlimited: ReadonlySet<string> = new Set(['median', 'trimmed-mean', 'krum', 'multi-krum', 'geometric-median', 'centered-clipping']);
+
+/** The rule as the committee runs it on up to this many `updates` a round. Throws `SectionRefused`. */
+export function prepareAggregation(words: AggregationWords, training: Training, updates: number, input: Input): AggregationRule {
+  const rule = ruleOf(words);
+  if (rule.name === 'mean' || (unlimited.has(rule.name) && rule.preAggregate === undefined)) return rule;
+  const { seed, model } = training;
+  const excess = excessOf(rule, updates, parameterCount(model));
+  if (excess !== undefined) throw new SectionRefused(excess, ['aggregate']);
+  if (rule.name === 'monna') refuseUntrustable(rule, input.counts['worker'] ?? 0);
+  if (rule.name === 'fltrust') return { ...rule, seed, root: rootTrainingOf(words, training, input) };
+  return { ...(rule.name === 'file' ? loaded(rule, model, updates, input) : rule), seed };
+}
+
+function refuseUntrustable(rule: Extract<RobustRule, { name: 'monna' }>, workers: number): void {
+  const { trustedWorker } = rule;
+  if (trustedWorker === undefined) return;
+  const parts = parseNodeId(trustedWorker);
+  if (parts === undefined || parts.index >= workers || makeNodeId('worker', parts.index) !== trustedWorker) {
+    const known = `${makeNodeId('worker', 0)} to ${makeNodeId('worker', workers - 1)}`;
+    throw new SectionRefused(`there is no worker ${JSON.stringify(trustedWorker)}: expected one of ${known}`, ['trustedWorker']);
+  }
+  if (!hasBuckets(rule)) return;
+  throw new SectionRefused(`bucketing mixes the update of ${trustedWorker} with others: remove it or trustedWorker`, ['trustedWorker']);
+}
+
+/** Draws the root data set from the training data. As in the paper, the committee takes about as many steps as a worker. */
+function rootTrainingOf({ rootSamples }: AggregationWords, training: Training, { counts, read, write }: Input): RootTraining {
+  const { model, train, seed, rounds, localEpochs, batch, rate, momentum, rateSchedule, optimizer, weightDecay } = training;
+  if (model.name === 'process') {
+    throw new SectionRefused('FLTrust trains at the committee, which runs no trainer process: take another rule or model', ['aggregate']);
+  }
+  const options = {
+    rounds, batch, rate, momentum, ...(rateSchedule && { rateSchedule }), ...(optimizer && { optimizer }),
+    ...(weightDecay !== undefined && { weightDecay }),
+  };
+  if (train === null) return { ...options, localEpochs, data: null, samples: quadraticSamplesPerWorker };
+  const dataset = decodeDataset(read(train), 'training set');
+  const all = dataset.labels.length;
+  const samples = rootSamples ?? Math.min(100, all);
+  if (samples > all) throw new SectionRefused(`${samples} root samples cannot be drawn from ${all} training samples`, ['rootSamples']);
+  const drawn = [...permutation(all, streamOf(childKey(seedKey(seed, 0), 'root data'))).subarray(0, samples)];
+  const steps = localEpochs * Math.ceil(all / (counts['worker'] ?? 1) / batch);
+  const epochs = Math.min(1_000, Math.max(1, Math.round(steps / Math.ceil(samples / batch))));
+  return { ...options, localEpochs: epochs, samples, data: write(encodeDataset(selectSamples(dataset, drawn))) };
+}
+
+/** Imports a user's rule and tries it, so that its mistakes show before the run. */
+function loaded(named: Extract<RobustRule, { name: 'file' }>, model: Model, updates: number, input: Input): RobustRule {
+  const { id, exports } = input.module(named.file);
+  try {
+    const rule = { ...named, module: id, least: leastOfOwnRule(named, exports) };
+    const refusal = refusalOf(rule, updates, 'Byzantine worker');
+    if (refusal !== undefined) throw new SectionRefused(refusal, ['byzantine']);
+    const count = Math.min(updates, Math.max(rule.least, 4 * rule.byzantine + 3, 50));
+    tryOwnRule(rule, exports, { count, dimensions: parameterCount(model), hasSenders: !hasBuckets(rule) });
+    return rule;
+  } catch (error) {
+    throw error instanceof TaskRefused ? new SectionRefused(error.message, ['aggregate']) : error;
+  }
+}
+
+/** Throws `SectionRefused`, with the arithmetic, for a rule that needs more updates than there are workers. */
+export function refuseUnservable(words: AggregationWords, workers: number): void {
+  const refusal = refusalOf(ruleOf(words), workers, 'Byzantine worker');
+  if (refusal !== undefined) throw new SectionRefused(refusal, ['byzantine']);
+}
+
+const blindToByzantine: ReadonlySet<string> = new Set(['fltrust', 'signguard', 'average', 'file', 'bucketing']);
+
+/** Warnings about settings that may not do what the user expects. */
+export function aggregationAdvice(words: AggregationWords & { readonly quorum: number }, workers: number): string[] {
+  const rule = ruleOf(words);
+  const used: readonly string[] = [rule.name, ...[words.preAggregate ?? []].flat()];
+  const advice: string[] = [];
+  if (rule.name === 'mean') return advice;
+  if (rule.byzantine === 0 && !used.every((name) => blindToByzantine.has(name))) {
+    advice.push(`training.aggregate ${words.aggregate} assumes no Byzantine workers: set training.byzantine to the number to tolerate.`);
+  }
+  const [least, quorum] = [leastUpdates(rule), quorumOf(words.quorum, workers)];
+  if (least > quorum && least <= workers) {
+    const told = `training.aggregate ${words.aggregate} with byzantine ${rule.byzantine}`;
+    advice.push(`${told} closes no round of fewer than ${least} updates, although the quorum is ${quorum}.`);
+  }
+  return advice;
+}

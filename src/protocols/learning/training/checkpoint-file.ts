@@ -1,0 +1,91 @@
+/**
+ * The file of a training's checkpoint.
+ *
+ * It has the line "orrery checkpoint 1", the length of the header in four bytes (little-endian), the header's SHA-256, the
+ * header in canonical bytes, the model as a safetensors file, and then the blobs that the header names, in the order of their names.
+ */
+import * as Schema from 'effect/Schema';
+import { sha256Pure } from '../../../crypto/digest.ts';
+import { forEachBlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { equalBytes } from '../../../kernel/bytes.ts';
+import { decode, encode } from '../../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { limits } from '../../../kernel/limits.ts';
+import { acceptanceOf } from '../../acceptance.ts';
+import type { BlobsByName } from '../../checkpoints.ts';
+import { BlobRefSchema } from '../../define.ts';
+import { CarriedSchema } from '../round-commit/carried.ts';
+import type { Resumed } from './resumed.ts';
+
+const format = 1;
+const mark = new TextEncoder().encode(`orrery checkpoint ${format}\n`);
+const digestStart = mark.length + 4;
+const headerStart = digestStart + 32;
+
+export type Checkpoint = Resumed & {
+  /** The name of the model's blob. */
+  readonly weights: string;
+  readonly workers: Readonly<Record<NodeId, ValueMap>>;
+  /** A text form of the settings needed to interpret the states. */
+  readonly strategy: string;
+  /** With early stopping, the weights of the best round. */
+  readonly bestModel?: BlobRef;
+};
+
+export interface ReadCheckpoint {
+  readonly checkpoint: Checkpoint;
+  readonly modelFile: Uint8Array;
+  /** Not yet verified against their names (hashes), which a blob store computes anyway. */
+  readonly blobs: readonly { readonly name: string; readonly bytes: Uint8Array }[];
+}
+
+const Fields = Schema.Record(Schema.String, Schema.Unknown);
+const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1));
+const Header = Schema.Struct({
+  checkpoint: Schema.Struct({
+    round: Count, weights: Schema.String, modelBefore: Schema.NullOr(BlobRefSchema), carried: Fields,
+    workers: Schema.Record(Schema.String, Fields), strategy: Schema.String,
+    bestModel: Schema.optionalKey(BlobRefSchema),
+  }),
+  modelBytes: Count,
+});
+
+/** The blobs that a value names, each once, by name. */
+export function blobsIn(value: Value): BlobRef[] {
+  const refs = new Map<string, BlobRef>();
+  forEachBlobRef(value, (ref) => refs.set(`${ref.blob} ${ref.bytes}`, ref));
+  return [...refs.keys()].sort().map((key) => refs.get(key)!);
+}
+
+/** The file in chunks; undefined where a blob is gone. */
+export function writeCheckpoint(checkpoint: Checkpoint, modelFile: Uint8Array, named: BlobsByName): Uint8Array[] | undefined {
+  const blobs = blobsIn(checkpoint).map(({ blob }) => named(blob));
+  if (!blobs.every((bytes) => bytes !== undefined)) return undefined;
+  const header = encode({ checkpoint, modelBytes: modelFile.length });
+  const length = new Uint8Array(4);
+  new DataView(length.buffer).setUint32(0, header.length, true);
+  return [mark, length, sha256Pure(header), header, modelFile, ...blobs];
+}
+
+/** Parses a checkpoint file. On failure, returns the error as text to follow the file's name. */
+export function readCheckpoint(file: Uint8Array): ReadCheckpoint | string {
+  const found = /^orrery checkpoint (\d+)\n/u.exec(new TextDecoder().decode(file.subarray(0, 32)))?.[1];
+  if (found === undefined) return 'is not an Orrery checkpoint';
+  if (found !== String(format)) return `has format ${found}, and this version of Orrery reads format ${format}`;
+  if (file.length < headerStart) return 'is damaged: it ends before its header';
+  let at = headerStart;
+  const take = (count: number): Uint8Array => file.subarray(at, (at += count));
+  const bytes = take(new DataView(file.buffer, file.byteOffset).getUint32(mark.length, true));
+  const header: unknown = equalBytes(sha256Pure(bytes), file.subarray(digestStart, headerStart)) ? decode(bytes) : undefined;
+  if (!Schema.is(Header)(header) || !acceptanceOf(CarriedSchema)(header.checkpoint.carried)) return 'is damaged: its header cannot be read';
+  const checkpoint = header.checkpoint as Checkpoint;
+  const refs = blobsIn(checkpoint);
+  if (refs.some((ref) => !Number.isInteger(ref.bytes) || ref.bytes < 0 || ref.bytes > limits.blobBytesMax)) {
+    return 'is damaged: its header gives a state an impossible size';
+  }
+  const modelFile = take(header.modelBytes);
+  const blobs = refs.map((ref) => ({ name: ref.blob, bytes: take(ref.bytes) }));
+  return at === file.length ? { checkpoint, modelFile, blobs } : `is damaged: it has ${file.length} bytes, and its header says ${at}`;
+}

@@ -1,0 +1,134 @@
+/** Makes the checkpoints of a training from its nodes' observations, so that no node spends time or messages on them. */
+import { sha256Pure } from '../../../crypto/digest.ts';
+import { toHex } from '../../../kernel/bytes.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Observation } from '../../../kernel/properties.ts';
+import { bytesOfFloats } from '../../../ml/floats.ts';
+import { firstWeights } from '../../../ml/models/first-weights.ts';
+import type { BlobsByName, CheckpointDefinition, CheckpointWatch, StoredCheckpoint } from '../../checkpoints.ts';
+import { federatedModelFile } from '../private-training/terms.ts';
+import type { Carried } from '../round-commit/carried.ts';
+import { blobsIn, writeCheckpoint } from './checkpoint-file.ts';
+import type { TrainingOptions } from './options.ts';
+import { strategyWordsOf } from './resume.ts';
+
+/** A node's observation of a round, with the bytes of its blobs: the store frees those once the node has moved on. */
+interface Held {
+  readonly round: number;
+  readonly value: ValueMap;
+  readonly blobs: readonly (readonly [name: string, bytes: Uint8Array | undefined])[];
+}
+
+type ClosedRound = Held & { readonly weights: string };
+
+/** A live worker's disk has only its last two residuals, or is gone. The loss of a residual must not cost the whole checkpoint. */
+function withoutLostResidual(state: ValueMap, named: BlobsByName): ValueMap {
+  const { residual = null, ...rest } = state;
+  return blobsIn(residual).every(({ blob }) => named(blob) !== undefined) ? state : rest;
+}
+
+/** Whether the data of `round-closed` are those of the best round so far, as early stopping judges it. */
+export const isBestRound = ({ round, carried }: ValueMap): boolean =>
+  carried !== undefined && (carried as Carried).best?.round === round;
+
+class TrainingCheckpoints implements CheckpointWatch {
+  readonly #options: TrainingOptions;
+  readonly #named: BlobsByName;
+  readonly #workers = new Map<NodeId, Held>();
+  /** States of workers from a round that is not closed yet. */
+  readonly #ahead = new Map<NodeId, Held>();
+  /** The last round in which an aggregator took each worker's update. */
+  readonly #taken = new Map<NodeId, number>();
+  #closed: ClosedRound | undefined;
+  #before: ClosedRound | undefined;
+  #best: ClosedRound | undefined;
+
+  constructor(section: ValueMap, named: BlobsByName) {
+    this.#options = section as unknown as TrainingOptions;
+    this.#named = named;
+    const { resumed, start } = this.#options;
+    if (resumed === undefined || start === null) return;
+    const { round, carried, modelBefore } = resumed;
+    this.#closed = this.#holdRound(round, carried, start.blob);
+    const best = isBestRound(resumed) ? start : this.#options.modelProvenance?.bestModel;
+    if (best !== undefined) this.#best = this.#holdRound(round, {}, best.blob);
+    if (modelBefore !== null) this.#before = this.#holdRound(round - 1, {}, modelBefore.blob);
+    for (const [worker, kept] of Object.entries(section['resumedWorkers'] ?? {})) this.#workers.set(worker, this.#hold(round, kept));
+  }
+
+  #hold(round: number, value: Value | undefined, ...more: readonly string[]): Held {
+    const names = [...blobsIn(value ?? {}).map(({ blob }) => blob), ...more];
+    return { round, value: (value ?? {}) as ValueMap, blobs: names.map((name) => [name, this.#named(name)]) };
+  }
+
+  #holdRound(round: number, carried: Value | undefined, weights: string): ClosedRound {
+    return { ...this.#hold(round, carried, weights), weights };
+  }
+
+  /** No node reports the model before round 1. A rule such as centered clipping needs it in round 2. */
+  #beginning(): ClosedRound {
+    const { start, model, seed } = this.#options;
+    if (start !== null) return this.#holdRound(0, {}, start.blob);
+    const bytes = bytesOfFloats(firstWeights(model, seed));
+    const weights = toHex(sha256Pure(bytes));
+    return { round: 0, value: {}, weights, blobs: [[weights, bytes]] };
+  }
+
+  /** Keeps a worker's state of a closed round. If its update missed that round, the worker returns to its residual before. */
+  #settle(worker: NodeId, held: Held): void {
+    const { residual, ...rest } = held.value;
+    if (residual === undefined || this.#taken.get(worker) === held.round) return void this.#workers.set(worker, held);
+    const earlier = this.#workers.get(worker);
+    const value = { ...rest, ...(earlier?.value['residual'] !== undefined && { residual: earlier.value['residual'] }) };
+    const names = new Set(blobsIn(value).map(({ blob }) => blob));
+    const blobs = [...new Map([...held.blobs, ...(earlier?.blobs ?? [])])].filter(([name]) => names.has(name));
+    this.#workers.set(worker, { round: held.round, value, blobs });
+  }
+
+  observe({ kind, node, data, honest }: Observation): boolean {
+    if (kind === 'update-counted') this.#taken.set(String(data['worker']), Number(data['round']));
+    if (kind !== 'worker-state-kept' && kind !== 'round-closed') return false;
+    const { round, weights } = data;
+    if (typeof round !== 'number') return false;
+    const isAhead = round > (this.#closed?.round ?? 0);
+    if (kind === 'worker-state-kept' && isAhead) this.#ahead.set(node, this.#hold(round, data['kept']));
+    if (kind === 'worker-state-kept' && !isAhead) this.#settle(node, this.#hold(round, data['kept']));
+    if (kind !== 'round-closed' || !honest || !isAhead || typeof weights !== 'string') return false;
+    this.#before = this.#closed?.round === round - 1 ? this.#closed : undefined;
+    this.#closed = this.#holdRound(round, data['carried'], weights);
+    if (isBestRound(data)) this.#best = this.#holdRound(round, {}, weights);
+    for (const [worker, held] of this.#ahead) {
+      if (held.round <= round && this.#ahead.delete(worker)) this.#settle(worker, held);
+    }
+    const { saveEvery } = this.#options;
+    return saveEvery !== undefined && round % saveEvery === 0;
+  }
+
+  latest(): StoredCheckpoint | undefined {
+    if (this.#closed === undefined) return undefined;
+    const { round, weights, value: carried } = this.#closed;
+    const { aggregate, resumed } = this.#options;
+    if (round === 1 && resumed === undefined && aggregate.name !== 'mean') this.#before ??= this.#beginning();
+    const states = [this.#best, this.#before, this.#closed, ...this.#workers.values()];
+    const held = new Map(states.flatMap((state) => state?.blobs ?? []));
+    // The blobs of a live run come from the disks of its nodes, after all observations.
+    const named: BlobsByName = (name) => held.get(name) ?? this.#named(name);
+    const model = named(weights);
+    if (model === undefined) return undefined;
+    const before = this.#before?.weights;
+    const modelBefore = before === undefined || named(before) === undefined ? null : { blob: before, bytes: model.length };
+    const workers = Object.fromEntries(Array.from(this.#workers, ([worker, { value }]) => [worker, withoutLostResidual(value, named)]));
+    const modelFile = federatedModelFile(this.#options, model);
+    const checkpoint = { round, weights, modelBefore, carried, workers, strategy: strategyWordsOf(this.#options) };
+    const best = this.#best && 'best' in carried ? named(this.#best.weights) : undefined;
+    const bestModel = best && { bestModel: { blob: this.#best!.weights, bytes: best.length } };
+    const pieces = writeCheckpoint({ ...checkpoint, ...bestModel }, modelFile, named);
+    return pieces && { round, pieces, modelFile, ...(best && { bestModelFile: federatedModelFile(this.#options, best) }) };
+  }
+}
+
+export const trainingCheckpoints: CheckpointDefinition = {
+  key: 'resume',
+  watch: (section, blobs) => new TrainingCheckpoints(section, blobs),
+};

@@ -1,0 +1,141 @@
+/** Loads the data of a training, in the encoding of the model that it starts from (docs/learning/data.md). */
+import { present } from '../../../kernel/assert.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { printable } from '../../../kernel/plain-words.ts';
+import { DatasetRefused, encodeDataset } from '../../../ml/data/dataset.ts';
+import type { Dataset, DatasetSplit } from '../../../ml/data/dataset.ts';
+import { findDataset } from '../../../ml/data/datasets.ts';
+import { encodingOf, fitTo } from '../../../ml/data/encoding.ts';
+import type { Encoding } from '../../../ml/data/encoding.ts';
+import { ownName } from '../../../ml/data/own-options.ts';
+import type { Partition } from '../../../ml/data/partitions.ts';
+import { recoded, scalesOf } from '../../../ml/data/recoding.ts';
+import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
+import { ownOptionsOf, requireFittingWords } from '../../data-words.ts';
+import type { ReadingWords, WrittenData } from '../../data-words.ts';
+import { SectionRefused } from '../../define.ts';
+import type { PrepareInput } from '../../define.ts';
+import { earlierMarks, encodingIn, isPersonal, provenanceMarks } from './provenance.ts';
+import type { SectionProvenance, StartWords } from './provenance.ts';
+
+// Programs import these too as orrery/protocols/data-options.
+export { dataWords, filePath, imageSideMax, ownOptionsOf, requireFittingWords, tableAdvice } from '../../data-words.ts';
+export type { ReadingWords } from '../../data-words.ts';
+
+type DataWords = WrittenData & StartWords & { readonly seed: number; readonly model: unknown };
+
+/** What a prepared section has in place of these options. */
+export interface DataOptions {
+  readonly partition: Partition;
+  /** Both parts of the dataset; null for the quadratic model. */
+  readonly train: BlobRef | null;
+  readonly test: BlobRef | null;
+  readonly modelProvenance?: SectionProvenance;
+}
+
+/** Names of the files of the data set. */
+export const dataFiles = (words: ReadingWords & Pick<DataWords, 'model'>): readonly string[] =>
+  words.model === 'bowl' ? [] : (findDataset(words.dataset, ownOptionsOf(words))?.files ?? []);
+
+/** Loads the data and writes them as blobs. The quadratic model has none. Throws `SectionRefused`. */
+export function prepareData(
+  words: DataWords, input: PrepareInput, workers: number,
+): { readonly options: DataOptions; readonly train?: Dataset } {
+  const partition = partitionOf(words, workers);
+  if (words.model === 'bowl') return { options: { partition, train: null, test: null } };
+  const { train, test, encoding, misfit } = loadParts(words, input);
+  const modelProvenance = {
+    ...(encoding && { encoding: JSON.stringify(encoding) }),
+    ...(misfit !== undefined && { misfit }),
+    ...(isPersonal(earlierMarks(words, input.files) ?? {}) && { startsPersonal: true }),
+  };
+  const parts = { train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) };
+  return { options: { partition, ...parts, ...(Object.keys(modelProvenance).length > 0 && { modelProvenance }) }, train };
+}
+
+/** Notes on how the data were interpreted and what was skipped. Empty for unreadable data, which `prepareData` reports. */
+export function notesOnData(words: DataWords, { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>): readonly string[] {
+  if (words.model === 'bowl') return [];
+  try {
+    const samples = findDataset(words.dataset, ownOptionsOf(words))?.samples?.({ files, gunzip });
+    const notes = samples?.notes.map((note) => `${samples.name}: ${note}`) ?? [];
+    return [...notes, ...notesOnEarlierModel(words, { files, gunzip })].map((note) => printable(note));
+  } catch (error) {
+    if (error instanceof DatasetRefused || error instanceof SectionRefused) return [];
+    throw error;
+  }
+}
+
+/** How the data differ from those of the model that the training starts from. */
+function notesOnEarlierModel(words: DataWords, input: Pick<PrepareInput, 'files' | 'gunzip'>): readonly string[] {
+  const marks = earlierMarks(words, input.files);
+  if (marks === undefined) return [];
+  const format = ownName(words.dataset)?.format;
+  const hasEncoding = encodingIn(marks) !== undefined;
+  if (hasEncoding && format !== undefined) {
+    const { differences = [] } = loadParts(words, input);
+    return differences.length === 0 ? [] : [`The earlier model was trained on other data. ${differences.join(' ')}`];
+  }
+  const earlier = hasEncoding ? 'data of your own' : marks[provenanceMarks.dataset];
+  if (earlier === words.dataset) return [];
+  const byPosition = 'features and classes are matched by position';
+  if (earlier !== undefined) return [`The earlier model was trained on ${earlier.slice(0, 60)}, so ${byPosition}.`];
+  return format === undefined ? [] : [`The earlier model does not record its columns and scaling, so ${byPosition}.`];
+}
+
+export interface LoadedParts extends DatasetSplit {
+  /** Of data of a user. */
+  readonly encoding?: Encoding;
+  /** Sentences on what differs from the data of the earlier model. */
+  readonly differences?: readonly string[];
+  readonly misfit?: string;
+}
+
+function fittedParts(parts: DatasetSplit, own: Encoding, earlier: Encoding | undefined): LoadedParts {
+  const fit = fitTo(own, earlier ?? own);
+  if (typeof fit === 'string') {
+    const differences = [`Its weights do not fit these features and classes: ${fit}.`];
+    return { ...parts, encoding: own, misfit: fit, differences };
+  }
+  const { encoding, notes: differences } = fit;
+  if (encoding === own) return { ...parts, encoding };
+  const [train, test] = [recoded(parts.train, own, encoding), recoded(parts.test, own, encoding)];
+  return { train, test, scales: scalesOf(encoding), encoding, differences };
+}
+
+/** The training and the test set, encoded as the model of `start` or `resume` needs them. Throws `SectionRefused`. */
+export function loadParts(words: DataWords, { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>): LoadedParts {
+  requireFittingWords(words);
+  const definition = present(findDataset(words.dataset, ownOptionsOf(words)), `dataset ${words.dataset}`);
+  try {
+    const parts = definition.load({ files, gunzip, seed: words.seed });
+    refuseTooMany(parts.train.labels.length);
+    const samples = definition.samples?.({ files, gunzip });
+    if (samples === undefined) return parts;
+    const earlier = encodingIn(earlierMarks(words, files) ?? {});
+    return fittedParts(parts, encodingOf(samples, parts, ownOptionsOf(words)), earlier);
+  } catch (error) {
+    if (error instanceof DatasetRefused) throw new SectionRefused(error.message, ['dataset']);
+    throw error;
+  }
+}
+
+/** Updates are weighted by sample count, so beyond this limit no round could merge the updates of all workers. */
+function refuseTooMany(samples: number): void {
+  if (samples < mergedSamplesMax) return;
+  throw new SectionRefused(`${samples} training samples are more than the ${mergedSamplesMax - 1} that a round can weigh`, ['dataset']);
+}
+
+function partitionOf({ partition, alpha, gamma }: DataWords, workers: number): Partition {
+  switch (partition) {
+    case 'column':
+    case 'files':
+      return { name: 'given', workers: Math.max(1, workers) };
+    case 'dirichlet':
+      return { name: partition, alpha };
+    case 'similarity':
+      return { name: partition, gamma };
+    default:
+      return { name: partition };
+  }
+}

@@ -1,0 +1,121 @@
+/**
+ * Scenario options for the data, their partition, the model and its initial weights.
+ *
+ * Preparing loads the dataset, writes both of its parts as blobs and fixes the shape of the model. Files are named by
+ * their paths under the scenario's folder or a data folder (docs/learning/data.md), never outside of them.
+ */
+import * as Schema from 'effect/Schema';
+import { present } from '../../../kernel/assert.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Dataset } from '../../../ml/data/dataset.ts';
+import { bytesOfFloats } from '../../../ml/floats.ts';
+import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
+import { parametersOfFile } from '../../../ml/models/model-file.ts';
+import type { Model } from '../../../ml/models/models.ts';
+import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
+import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
+import { SectionRefused } from '../../define.ts';
+import type { PrepareInput } from '../../define.ts';
+import { withDefault } from '../../quantities.ts';
+import { dataWords, filePath } from '../../data-words.ts';
+import { dataFiles, prepareData } from './data.ts';
+import type { DataOptions } from './data.ts';
+import { modelFor, ModelWord } from './model.ts';
+import { withMisfit } from './provenance.ts';
+import { modelOfTrainer } from './trainer.ts';
+
+export { partitionAdvice, tableAdvice } from '../../data-words.ts';
+export { notesOnData } from './data.ts';
+
+const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
+const about = (text: string) => ({ description: text });
+
+const startForm = 'drawn, or the path of a .safetensors file under the folder of the scenario or of the data';
+
+const Start = Schema.String.annotate({ expected: startForm, description: startForm }).check(
+  Schema.isPattern(new RegExp(String.raw`^(?:drawn|${filePath}\.safetensors)$`, 'u'), { expected: startForm }),
+);
+
+/** The part of the section `training` that is about what is learned. */
+export const learningWords = {
+  ...dataWords,
+  model: withDefault(ModelWord, 'mlp')
+    .annotateKey(about('What learns: two layers, one layer, two small convolutions, a surrogate without data, your own layers or file.')),
+  hidden: withDefault(integer(1, 10_000), 100).annotateKey(about('Width of the hidden layer of the mlp.')),
+  dimensions: withDefault(integer(1, 1_000_000), 1_000).annotateKey(about('Dimensions of the quadratic model.')),
+  start: withDefault(Start, 'drawn')
+    .annotateKey(about('The first weights: drawn from the training seed, or those of a .safetensors file.')),
+  rate: withDefault(Schema.Union([Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1_000 })), Schema.Literal('auto')]), 'auto')
+    .annotateKey(about('Learning rate; auto is 0.001 with Adam, else 0.01 for mse, 0.03 for the cnn and layers, 0.1 for others.')),
+} as const;
+
+const LearningWords = Schema.Struct({ ...learningWords, seed: Schema.Int, momentum: Schema.Finite });
+type LearningWords = typeof LearningWords.Type;
+
+/** What a prepared section has in place of these options. */
+export interface LearningOptions extends DataOptions {
+  readonly model: Model;
+  readonly rate: number;
+  /** The weights to start from; null where they are drawn. */
+  readonly start: BlobRef | null;
+  /** The weight (in samples) of each worker of the quadratic model, if it is less than the default. */
+  readonly samplesEach?: number;
+}
+
+/** Names of the files that a section asks for. */
+export function learningFiles(words: Pick<LearningWords, 'dataset' | 'model' | 'start'>): readonly string[] {
+  const [ofDataset, { start }] = [dataFiles(words), words];
+  return start === 'drawn' ? ofDataset : [...ofDataset, start];
+}
+
+type RateWords = Pick<LearningWords, 'model' | 'rate' | 'momentum' | 'predict'> & { readonly optimizer?: string };
+
+/** rate / (1 − momentum) beyond which federated training of the cnn on `digits` was measured to oscillate. */
+const cnnStepMax = 0.6;
+
+/** A cnn's gradients sum over all positions of an image, so it gets a lower rate; so do custom layers, which may be as deep. */
+function rateOf({ model, rate, predict, optimizer = 'sgd' }: RateWords): number {
+  if (rate !== 'auto') return rate;
+  if (optimizer !== 'sgd') return 0.001;
+  // The gradient of a squared error has no bound, and diverges at the classification rates where features are correlated.
+  if (predict === 'numbers' && (typeof model === 'string' || (model.loss ?? 'mse') === 'mse')) return 0.01;
+  return model === 'cnn' || typeof model !== 'string' ? 0.03 : 0.1;
+}
+
+/** Warnings about valid but probably unintended settings, one sentence each. */
+export function learningAdvice(words: RateWords): readonly string[] {
+  const { model, momentum } = words;
+  const rate = rateOf(words);
+  if (model !== 'cnn' || rate <= cnnStepMax * (1 - momentum)) return [];
+  return [`A cnn seldom learns steadily at training.rate ${rate} with momentum ${momentum}; 0.03 with 0.9 does.`];
+}
+
+/** Loads the data and initial weights as blobs. Throws `SectionRefused`. */
+export function prepareLearning(words: LearningWords, input: PrepareInput, checkData?: (train: Dataset) => void): LearningOptions {
+  const { options, train } = prepareData(words, input, input.counts['worker'] ?? 1);
+  if (train !== undefined) checkData?.(train);
+  if (train !== undefined && 'trainer' in words) {
+    const { model, weights } = modelOfTrainer(input, train, words);
+    const start = startOf(words, model, options, input) ?? input.write(bytesOfFloats(weights));
+    return { ...options, model, rate: rateOf(words), start };
+  }
+  const model: Model = train === undefined ? { name: 'bowl', dimensions: words.dimensions } : modelFor(words, train, input);
+  const weight = train === undefined ? quadraticWeight(input) : {};
+  return { ...options, model, rate: rateOf(words), start: startOf(words, model, options, input), ...weight };
+}
+
+/** Many workers of the quadratic model claim fewer samples each, so that a round can weigh them all. */
+function quadraticWeight({ counts }: PrepareInput): Pick<LearningOptions, 'samplesEach'> {
+  const samplesEach = Math.floor((mergedSamplesMax - 1) / (counts['worker'] ?? 1));
+  return samplesEach < quadraticSamplesPerWorker ? { samplesEach } : {};
+}
+
+function startOf({ start }: LearningWords, model: Model, data: DataOptions, { files, write }: PrepareInput): BlobRef | null {
+  if (start === 'drawn') return null;
+  try {
+    return write(bytesOfFloats(parametersOfFile(model, present(files.get(start), `the file ${start}`))));
+  } catch (error) {
+    if (!(error instanceof SafetensorsRefused)) throw error;
+    throw new SectionRefused(`${start}: ${withMisfit(error.message, data.modelProvenance)}`, ['start']);
+  }
+}

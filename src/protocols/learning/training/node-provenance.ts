@@ -1,0 +1,147 @@
+/**
+ * The provenance of a running node. Each site has its own copy of the scenario, and workers add the noise,
+ * so an aggregator records the terms that its peers state. This guards against mistakes, not against Byzantine nodes.
+ */
+import * as Schema from 'effect/Schema';
+import { sha256Pure } from '../../../crypto/digest.ts';
+import { toHex } from '../../../kernel/bytes.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { parseNodeId } from '../../../kernel/ids.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Encoding } from '../../../ml/data/encoding.ts';
+import { parametersOfFile } from '../../../ml/models/model-file.ts';
+import { parameterCount } from '../../../ml/models/models.ts';
+import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
+import { noiseDifference, RecordedTerms } from '../private-training/terms.ts';
+import type { Hearing, NodeProvenance } from '../../provenance.ts';
+import { marksIn } from './provenance.ts';
+import { areEqual, Period, periodsMax, storedModelFile, unrecorded } from './stored-provenance.ts';
+import type { StoredProvenance } from './stored-provenance.ts';
+
+/** Digests of an encoding: of its names in any order, of their order, and of its scaling. */
+const DataDigests =
+  Schema.NullOr(Schema.Struct({ names: Schema.String, order: Schema.String, scaling: Schema.String }));
+const Statement = Schema.Struct({ terms: RecordedTerms, periods: Schema.Array(Period), data: DataDigests });
+type Statement = typeof Statement.Type;
+
+function digestsOf({ columns, outputs, features, targets }: Encoding): Statement['data'] {
+  const digest = (value: unknown): string => toHex(sha256Pure(new TextEncoder().encode(JSON.stringify(value))));
+  const names = [columns?.map((column) => JSON.stringify(column)).sort(), outputs.toSorted()];
+  return { names: digest(names), order: digest([columns, outputs]), scaling: digest([features, targets]) };
+}
+
+export interface ProvenanceParts {
+  readonly role: string;
+  readonly section: ValueMap;
+  readonly warnings: readonly string[];
+  /** Null outside of federated rounds. */
+  readonly terms: RecordedTerms;
+  /** Whether the node continues a training from its records. */
+  readonly hasState: boolean;
+  readonly latest: { readonly round: number; readonly model: string };
+  /** The encoding of the rows that the node trains or tests on, where it is known. */
+  readonly encoding: Encoding | undefined;
+  readonly stored: StoredProvenance;
+}
+
+export class TrainingProvenance implements NodeProvenance {
+  readonly section: ValueMap;
+  readonly warnings: readonly string[];
+  readonly #parts: ProvenanceParts;
+  readonly #data: Statement['data'];
+  readonly #periods: Period[] = [];
+  #latest: ProvenanceParts['latest'];
+
+  constructor(parts: ProvenanceParts) {
+    this.section = parts.section;
+    this.warnings = parts.warnings;
+    this.#parts = parts;
+    this.#data = parts.encoding === undefined ? null : digestsOf(parts.encoding);
+    this.#latest = parts.latest;
+    for (const period of parts.stored.periods) this.#add(period);
+  }
+
+  stored(): StoredProvenance {
+    return { ...this.#parts.stored, periods: [...this.#periods] };
+  }
+
+  statement(): Statement {
+    return { terms: this.#parts.terms, periods: [...this.#periods], data: this.#data };
+  }
+
+  advance(round: number, model: string): void {
+    if (round >= this.#latest.round) this.#latest = { round, model };
+  }
+
+  hear(peer: NodeId, stated: Value | undefined): Hearing {
+    const statement = Schema.is(Statement)(stated) ? stated : undefined;
+    const refusal = statement && this.#whyRefused(peer, statement);
+    if (refusal !== undefined) return { isAccepted: false, warnings: [`${peer} is ignored, because ${refusal}`] };
+    const warnings = statement === undefined ? [] : this.#differences(peer, statement);
+    const { role, terms: own } = this.#parts;
+    const peerRole = parseNodeId(peer)?.role;
+    const isContributor = peerRole === 'worker' || peerRole === 'aggregator';
+    if (role !== 'aggregator' || own === null || !isContributor) return { isAccepted: true, warnings };
+    if (statement === undefined && own.privacy !== null) {
+      warnings.push(`${peer} runs an earlier Orrery, which states no settings: no artifact will call further rounds private`);
+    }
+    const added = (statement?.periods ?? [unrecorded]).filter(({ terms, since }) => {
+      if (peerRole === 'aggregator') return this.#add({ terms, since });
+      // A worker has no say in the first weights, and owes nothing to the model so far.
+      return this.#add({ terms: terms && { ...terms, origin: own.origin }, since: this.#latest.model });
+    });
+    return { isAccepted: true, warnings, isNews: added.length > 0 && own.privacy !== null };
+  }
+
+  /** Returns whether the terms are new. Terms with two beginnings apply to every model. */
+  #add(period: Period): boolean {
+    const { terms, since } = period;
+    const place = this.#periods.findIndex((known) => areEqual(known.terms, terms));
+    if (place < 0 && terms !== null && this.#periods.length >= periodsMax) return this.#add(unrecorded);
+    if (place < 0) this.#periods.push(period);
+    else if (this.#periods[place]!.since !== since) this.#periods[place] = { terms, since: '' };
+    return place < 0;
+  }
+
+  /** Both nodes come to the same answer, so a worker spends no budget on an aggregator that ignores it. */
+  #whyRefused(peer: NodeId, { terms, data }: Statement): string | undefined {
+    if (data !== null && data.names === this.#data?.names && data.order !== this.#data.order) {
+      return `its columns or classes are in another order than this node's: ${this.#dataRemedy}`;
+    }
+    const noises = new Map([[this.#parts.role, this.#parts.terms?.privacy], [parseNodeId(peer)?.role, terms?.privacy]]);
+    const [promised, added] = [noises.get('aggregator'), noises.get('worker')];
+    if (!promised || added === undefined || added?.mechanism === promised.mechanism) return undefined;
+    return `the worker has ${noiseDifference(added, promised)}: give both nodes the same training.privacy`;
+  }
+
+  get #dataRemedy(): string {
+    const enrolled = ', and repeat `orrery privacy enrol` where rows were enrolled for another one';
+    return `give all nodes the same data set${this.#parts.terms?.isEnrolled === true ? enrolled : ''}`;
+  }
+
+  #differences(peer: NodeId, { terms, data }: Statement): string[] {
+    const warnings: string[] = [];
+    const noise = terms && this.#parts.terms && noiseDifference(terms.privacy, this.#parts.terms.privacy);
+    if (noise) warnings.push(`${peer} has ${noise}: an artifact counts the weaker settings`);
+    if (data !== null && this.#data !== null && !areEqual(data, this.#data)) {
+      const what = data.order === this.#data.order ? 'another scaling of its features' : 'other columns or classes';
+      warnings.push(`${peer} has ${what} than this node, which can spoil the model: ${this.#dataRemedy}`);
+    }
+    return warnings;
+  }
+
+  modelFile(model: string, weights: Uint8Array): Uint8Array | undefined {
+    const stored = this.stored();
+    return weights.length === 4 * parameterCount(stored.model) ? storedModelFile(stored, model, weights) : undefined;
+  }
+
+  continues(file: Uint8Array): boolean {
+    try {
+      parametersOfFile(this.#parts.stored.model, file);
+    } catch (error) {
+      if (error instanceof SafetensorsRefused) return false;
+      throw error;
+    }
+    return this.#parts.hasState && marksIn(file)?.['orrery'] !== undefined;
+  }
+}

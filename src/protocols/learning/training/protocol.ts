@@ -1,0 +1,88 @@
+/** The training protocol: aggregators, their workers, and the clients that want a model. */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { defineProtocol } from '../../define.ts';
+import { commonRecords, learnerMeasures } from '../learner/observations.ts';
+import { trainingArtifact } from '../private-training/artifact.ts';
+import { federatedModelFile } from '../private-training/terms.ts';
+import { isBestRound, trainingCheckpoints } from './checkpoints.ts';
+import {
+  closedWithoutFullAttendance,
+  committedRoundsOnlyGrow,
+  finishedEarly,
+  oneModelPerRound,
+  stoppedWords,
+  trainingFinished,
+  trainingStopped,
+  updateMissedRound,
+  workerResumed,
+  workerReturned,
+  workerSuspected,
+} from './invariants.ts';
+import { trainingMessages } from './messages.ts';
+import { trainingSection } from './options.ts';
+import type { TrainingOptions } from './options.ts';
+
+export const trainingProtocol = defineProtocol({
+  name: 'training',
+  about: 'Federated learning in synchronous rounds: clients ask for it, workers learn, aggregators make one model of it.',
+  version: 1,
+  transport: 'stream',
+  tolerates: {
+    crash: 'workers down to the quorum; of aggregators what round-commit tolerates',
+    byzantine: 'as many workers as training.byzantine gives to the aggregation rule; under the mean a single one can spoil the model',
+    liars: ['worker'],
+  },
+  messages: trainingMessages,
+  records: {
+    'training-started': 'the first client asked, and the aggregator saved that it began',
+    'training-finished': 'the last round was committed and evaluated; with a reason where early stopping made it the last',
+    'training-stopped': 'the training ended before its last round, and why',
+    'worker-admitted': 'a member learned that the committee admitted a worker',
+    'worker-removed': 'a member learned that the committee removed a worker, and why',
+    'worker-suspected': 'a worker was silent for too long and is not waited for',
+    'worker-returned': 'a suspected worker was heard of again',
+    'share-empty': 'there is nothing for a worker to train on, and it is not waited for',
+    'worker-left': 'a worker left gracefully',
+    'worker-resumed': 'a worker continued with the shard on its disk',
+    'worker-device-changed': 'with selection.devices: a worker has a new report of its device',
+    'shard-stored': 'a worker has its shard on disk',
+    ...commonRecords,
+    'client-trained': 'with clientMetrics: samples, loss and accuracy of a worker on its own data in a round',
+    'worker-state-kept': 'what a worker keeps for its next round, such as personal layers',
+    'update-compressed': 'a worker compressed its update of a round: the method, its bytes, and those of float32',
+    'residual-restored': 'an update missed its round, and its worker returned to the residual that it had before',
+    'update-sent': 'a worker sent its update of a round for the first time',
+    'round-closed': 'a member learned the one model of a round: attendance of so many admitted',
+    'client-started': 'a client was told that the training runs',
+    'client-finished': 'a client learned of the end of the training',
+  },
+  section: trainingSection,
+  invariants: [oneModelPerRound, committedRoundsOnlyGrow],
+  phrases: [
+    closedWithoutFullAttendance,
+    trainingFinished,
+    finishedEarly,
+    trainingStopped,
+    workerSuspected,
+    workerReturned,
+    workerResumed,
+    updateMissedRound,
+  ],
+  measures: [
+    ...learnerMeasures,
+    {
+      name: 'attendance', about: 'Updates in a closed round.', unit: 'updates', bounds: { min: 0 },
+      kind: 'round-closed', field: 'attendance', roundField: 'round',
+    },
+  ],
+  outcome: {
+    kind: 'round-closed',
+    roundField: 'round',
+    modelField: 'weights',
+    checkpoints: trainingCheckpoints,
+    artifact: trainingArtifact,
+    stopped: { kind: 'training-stopped', words: stoppedWords },
+    modelFile: (section, weights) => federatedModelFile(section as ValueMap & TrainingOptions, weights),
+    isBest: isBestRound,
+  },
+});

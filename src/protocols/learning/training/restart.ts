@@ -1,0 +1,156 @@
+/** Compares the scenario of a deployed node with the provenance of its records, and adapts its data to them. */
+import * as Schema from 'effect/Schema';
+import { sha256Pure } from '../../../crypto/digest.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { toHex } from '../../../kernel/bytes.ts';
+import { encode } from '../../../kernel/codec.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { DatasetRefused, decodeDataset, encodeDataset } from '../../../ml/data/dataset.ts';
+import { fitTo, isSame, parseEncoding, whyUnmatched } from '../../../ml/data/encoding.ts';
+import { recoded } from '../../../ml/data/recoding.ts';
+import { parameterCount } from '../../../ml/models/models.ts';
+import { personalRowsKey, readRowEncodings } from '../../personal-data/store.ts';
+import { noiseDifference, termsOf } from '../private-training/terms.ts';
+import type { Terms } from '../private-training/terms.ts';
+import type { NodeAtStart, OpenProvenance } from '../../provenance.ts';
+import { blobsIn } from './checkpoint-file.ts';
+import { TrainingProvenance } from './node-provenance.ts';
+import type { TrainingOptions } from './options.ts';
+import { marksOf, provenanceMarks, trainedOf } from './provenance.ts';
+import {
+  distinct, haveSameTensors, newestModelIn, sizedModelWords, StoredProvenance, termsBehind, unrecorded,
+} from './stored-provenance.ts';
+import type { Period } from './stored-provenance.ts';
+
+/** What a node's records have of a training. */
+interface Progress {
+  /** Whether they hold weights, or a worker's state. */
+  readonly hasState: boolean;
+  /** Of an aggregator: its last round, and the model of that round. */
+  readonly round: number;
+  readonly model: BlobRef | null;
+}
+
+function progressOf({ role, records }: NodeAtStart, earlier: StoredProvenance | undefined): Progress {
+  if (role === 'aggregator') {
+    const { round, model } = newestModelIn(records);
+    return { hasState: model !== null, round, model };
+  }
+  const hasWeights = ({ bytes }: BlobRef): boolean =>
+    earlier === undefined || bytes >= 4 * parameterCount(earlier.model);
+  return {
+    hasState: role === 'worker' ? 'trained' in records : blobsIn(records).some(hasWeights), round: 0, model: null,
+  };
+}
+
+function refusal({ role }: NodeAtStart, difference: string): string {
+  const remedy = role === 'worker' ? 'run `orrery privacy reset` on it' : 'move its records.sqlite and journal away';
+  return `${difference}. Nothing was changed: restore the scenario and its data, or ${remedy} to begin a new training`;
+}
+
+function whyOtherModel(
+  node: NodeAtStart, earlier: StoredProvenance | undefined, held: BlobRef | null,
+): string | undefined {
+  const { model } = trainedOf(node.section);
+  const wanted = `than that of the scenario (${sizedModelWords(model)})`;
+  if (earlier !== undefined && !haveSameTensors(earlier.model, model)) {
+    return `it holds another model (${sizedModelWords(earlier.model)}) ${wanted}`;
+  }
+  if (held === null || held.bytes === 4 * parameterCount(model)) return undefined;
+  return `it holds another model (${held.bytes / 4} parameters) ${wanted}`;
+}
+
+/** The section with its data in the encoding of the records, or why they cannot be brought into it. */
+function inEncoding({ section, shared }: NodeAtStart, text: string | undefined, warnings: string[]): ValueMap | string {
+  const { modelProvenance, consent } = trainedOf(section);
+  const [own, earlier] = [parseEncoding(modelProvenance?.encoding), parseEncoding(text)];
+  if (own === undefined || earlier === undefined || isSame(own, earlier)) return section;
+  const fit = fitTo(own, earlier);
+  if (typeof fit === 'string') return fit;
+  // Enrolled rows stay as they were encoded, so their scaling cannot follow the scenario.
+  const encoding = consent?.rows === 'enrolled' && whyUnmatched(own, earlier) === undefined ? earlier : fit.encoding;
+  warnings.push(`the data have changed since this model's training began. ${fit.notes.join(' ')}`);
+  const parts = ['train', 'test'].flatMap((part) => blobsIn(section[part] ?? null).flatMap((ref) => {
+    const bytes = shared.find(ref);
+    return bytes ? [[part, shared.put(encodeDataset(recoded(decodeDataset(bytes, part), own, encoding)))] as const] : [];
+  }));
+  const adapted = { ...modelProvenance, encoding: JSON.stringify(encoding) };
+  return { ...section, ...Object.fromEntries(parts), modelProvenance: adapted };
+}
+
+function continuedSection(
+  node: NodeAtStart, earlier: StoredProvenance | undefined, warnings: string[],
+): ValueMap | string {
+  const marks = marksOf(trainedOf(node.section));
+  for (const key of earlier === undefined ? [] : [provenanceMarks.model, provenanceMarks.dataset]) {
+    const [before = 'data of your own', now = 'data of your own'] = [earlier?.marks[key], marks[key]];
+    if (before !== now) warnings.push(`this training began with ${before}, and continues with ${now}`);
+  }
+  try {
+    return inEncoding(node, earlier?.marks[provenanceMarks.encoding], warnings);
+  } catch (error) {
+    if (error instanceof DatasetRefused) return error.message;
+    throw error;
+  }
+}
+
+/** The encoding of a worker's enrolled rows, where it was recorded. */
+function enrolledEncoding({ section, records, blobs }: NodeAtStart): string | undefined {
+  const { consent } = trainedOf(section);
+  const [rows] = blobsIn(records[personalRowsKey] ?? null);
+  return consent?.rows === 'enrolled' && rows ? readRowEncodings(blobs.get(rows)).get(consent.dataProduct) : undefined;
+}
+
+/** The terms of this start, and before them those that the records owe something to. */
+function periodsOf(
+  { role, section, records }: NodeAtStart, earlier: StoredProvenance | undefined, progress: Progress, warnings: string[],
+): { readonly terms: Terms; readonly periods: readonly Period[] } {
+  const own = termsOf(section as ValueMap & TrainingOptions);
+  // The first weights are in the records by now.
+  const terms = { ...own, origin: earlier?.periods[0]?.terms?.origin ?? own.origin };
+  const ofAggregator = progress.round > 0 ? progress.model!.blob : '';
+  const since = role === 'worker' && progress.hasState ? toHex(sha256Pure(encode(records['trained']!))) : ofAggregator;
+  const recorded = earlier?.periods ?? (progress.hasState ? [unrecorded] : []);
+  // Before the first round only the first weights count, and unrecorded terms leave their origin unknown.
+  const before = since === '' ? recorded.map((period) => period.terms).filter((past) => past === null)
+    : termsBehind(recorded, since);
+  for (const past of distinct(before)) {
+    const difference = past === null ? undefined : noiseDifference(past.privacy, terms.privacy);
+    if (difference !== undefined) {
+      warnings.push(`earlier rounds had ${difference}: an artifact counts the weaker settings`);
+    }
+    if (past === null && terms.privacy !== null) {
+      warnings.push('an earlier Orrery did not record the settings of this training: no artifact will call it private');
+    }
+  }
+  return { terms, periods: distinct([...before.map((past) => ({ terms: past, since: '' })), { terms, since }]) };
+}
+
+function open(node: NodeAtStart, isFederated: boolean): ReturnType<OpenProvenance> {
+  const { role, stored } = node;
+  if (stored !== undefined && !Schema.is(StoredProvenance)(stored)) {
+    return 'a later Orrery wrote its records: use that one';
+  }
+  const progress = progressOf(node, stored);
+  const earlier = progress.hasState ? stored : undefined;
+  const warnings: string[] = [];
+  const section = continuedSection(node, earlier, warnings);
+  if (typeof section === 'string') return refusal(node, `its model does not fit the scenario's data: ${section}`);
+  const otherModel = whyOtherModel(node, earlier, progress.model);
+  if (otherModel !== undefined) return refusal(node, otherModel);
+  const { terms = null, periods = [] } = isFederated ? periodsOf(node, earlier, progress, warnings) : {};
+  const trained = trainedOf(section);
+  const wasPersonal = earlier !== undefined && provenanceMarks.personal in earlier.marks;
+  const marks = { ...marksOf(trained), ...(wasPersonal && { [provenanceMarks.personal]: 'true' }) };
+  // A worker's dealt rows come encoded from its aggregator.
+  const usesOwnData = !isFederated || role === 'aggregator';
+  return new TrainingProvenance({
+    role, section, warnings, terms, hasState: progress.hasState,
+    latest: { round: progress.round, model: periods.at(-1)?.since ?? '' },
+    encoding: parseEncoding(usesOwnData ? trained.modelProvenance?.encoding : enrolledEncoding(node)),
+    stored: { format: 1, model: trained.model, marks, periods },
+  });
+}
+
+export const openFederated: OpenProvenance = (node) => open(node, true);
+export const openLearner: OpenProvenance = (node) => open(node, false);

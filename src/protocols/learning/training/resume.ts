@@ -1,0 +1,119 @@
+/**
+ * What a scenario may set about checkpoints, and how a training continues from the folder of an earlier run.
+ *
+ * A folder without a checkpoint, such as one of the first version, gives its model and the last round of its measures.
+ */
+import * as Schema from 'effect/Schema';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { printable } from '../../../kernel/plain-words.ts';
+import { bytesOfFloats } from '../../../ml/floats.ts';
+import { parametersOfFile } from '../../../ml/models/model-file.ts';
+import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
+import { SectionRefused } from '../../define.ts';
+import type { PrepareInput } from '../../define.ts';
+import { readCheckpoint } from './checkpoint-file.ts';
+import type { Checkpoint } from './checkpoint-file.ts';
+import type { TrainingOptions } from './options.ts';
+import { namesIn, withMisfit } from './provenance.ts';
+import type { Resumed } from './resumed.ts';
+
+const folderForm = 'the folder of a run, under the folder of the scenario or of the data (orrery run --resume takes any folder)';
+const Folder = Schema.String.annotate({ expected: folderForm })
+  .check(Schema.isPattern(/^(?!\/)(?!(?:.*\/)?\.\.(?:\/|$))[^\p{Cc}]+$/u, { expected: folderForm }));
+
+export const resumeWords = {
+  resume: Schema.optionalKey(Folder).annotateKey({ description: 'The folder of a run or checkpoint from which the training continues.' }),
+  saveEvery: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000_000 })))
+    .annotateKey({ description: 'Rounds between the checkpoints in the folder of the run; the last round always has one.' }),
+} as const;
+
+type Words = { readonly resume?: string };
+type Continuation = { readonly start: BlobRef; readonly resumed: Resumed; readonly resumedWorkers?: Checkpoint['workers'] };
+
+/** The files to resume from; each may be missing. */
+export const resumeFiles = ({ resume }: Words): readonly string[] => (resume === undefined ? [] : Object.values(namesIn(resume)));
+
+export function notesOnResume({ resume }: Words, { files }: Pick<PrepareInput, 'files'>): readonly string[] {
+  if (resume === undefined || files.has(namesIn(resume).checkpoint)) return [];
+  return ['The earlier run has no checkpoint: the training continues from its model and round, and any other state is reset.'];
+}
+
+/** The settings that give the states of server and workers their meaning. Checkpoints hold this text, so it is part of their format. */
+export function strategyWordsOf({ strategy }: TrainingOptions): string {
+  const { name, stateVectors, personal } = strategy ?? { name: 'fedavg', stateVectors: 0, personal: [] };
+  return `${name} (server vectors: ${stateVectors}; personal tensors: ${personal.join(', ') || 'none'})`;
+}
+
+function refuse(message: string): never {
+  throw new SectionRefused(message, ['resume']);
+}
+
+/** The prepared section with what it continues from, which takes the place of `start`. Throws `SectionRefused`. */
+export function withResumed(prepared: ValueMap, input: PrepareInput): ValueMap {
+  const options = prepared as unknown as TrainingOptions;
+  const { resume, rounds } = options;
+  if (resume === undefined) return prepared;
+  const continuation = input.files.has(namesIn(resume).checkpoint) ? fromCheckpoint(resume, options, input)
+    : fromModel(resume, options, input);
+  const { round } = continuation.resumed;
+  if (round < rounds) return { ...prepared, ...continuation };
+  const advice = `rounds counts those too, so set it to ${round + rounds} for ${rounds} more`;
+  throw new SectionRefused(`the earlier run has reached round ${round} already: ${advice}`, ['rounds']);
+}
+
+function fromCheckpoint(folder: string, options: TrainingOptions, input: PrepareInput): Continuation {
+  const name = namesIn(folder).checkpoint;
+  const instead = 'training.start takes the model.safetensors of that run alone';
+  const read = readCheckpoint(input.files.get(name)!);
+  if (typeof read === 'string') refuse(`${name} ${read}; ${instead}`);
+  const { round, weights, modelBefore, carried, strategy, bestModel } = read.checkpoint;
+  const takesResiduals = options.compression?.errorFeedback && options.privacy === undefined;
+  const workers = takesResiduals ? read.checkpoint.workers : withoutResiduals(read.checkpoint.workers);
+  const start = weightsOf(name, read.modelFile, options, input);
+  // Copies, because floats are read in place and must be aligned.
+  if (start.blob !== weights || read.blobs.some((blob) => input.write(new Uint8Array(blob.bytes)).blob !== blob.name)) {
+    refuse(`${name} is damaged: its content does not match its checksums; ${instead}`);
+  }
+  const hasWorkers = Object.keys(workers).length > 0;
+  const wanted = strategyWordsOf(options);
+  if ((hasWorkers || 'state' in carried || 'broadcast' in carried) && strategy !== wanted) {
+    refuse(`${name} holds the state of ${printable(strategy.slice(0, 300))}, and the scenario has ${wanted}; ${instead}`);
+  }
+  // Without a selection, live members refuse a blob as large as this history.
+  const { history: _, ...withoutHistory } = carried;
+  const resumed = { round, modelBefore, carried: options.selection?.by === 'oort' ? carried : withoutHistory };
+  const best = bestModel?.bytes === start.bytes && { modelProvenance: { ...options.modelProvenance, bestModel } };
+  return { start, resumed, ...best, ...(hasWorkers ? { resumedWorkers: workers } : {}) };
+}
+
+/** A training without error feedback has no use for them. A private one must not send them: they may have no noise. */
+function withoutResiduals(workers: Checkpoint['workers']): Checkpoint['workers'] {
+  const states = Object.entries(workers).map(([worker, state]) => {
+    const { residual: _, ...kept } = state;
+    return [worker, kept] as const;
+  });
+  return Object.fromEntries(states.filter(([, kept]) => Object.keys(kept).length > 0));
+}
+
+function fromModel(folder: string, options: TrainingOptions, input: PrepareInput): Continuation {
+  const names = namesIn(folder);
+  const [model, measures] = [input.files.get(names.model), input.files.get(names.measures)];
+  if (model === undefined) {
+    refuse(`neither ${names.checkpoint} nor ${names.model} is under the folder of the scenario or of the data: ` +
+      'name a run that finished a round; orrery run --resume takes any folder');
+  }
+  let round = 0;
+  for (const [, number] of new TextDecoder().decode(measures).matchAll(/^(\d{1,7}),/gmu)) round = Math.max(round, Number(number));
+  if (round === 0) refuse(`${names.measures} is missing or names no round; training.start takes a model without its round`);
+  return { start: weightsOf(names.model, model, options, input), resumed: { round, modelBefore: null, carried: {} } };
+}
+
+function weightsOf(name: string, file: Uint8Array, options: TrainingOptions, { write }: PrepareInput): BlobRef {
+  try {
+    return write(bytesOfFloats(parametersOfFile(options.model, file)));
+  } catch (error) {
+    if (!(error instanceof SafetensorsRefused)) throw error;
+    return refuse(`${name} does not hold the scenario's model: ${withMisfit(error.message, options.modelProvenance)}`);
+  }
+}

@@ -1,0 +1,67 @@
+/** The provenance among the records of a deployed node that trains, and the model that those records hold. */
+import * as Schema from 'effect/Schema';
+import { equalBytes } from '../../../kernel/bytes.ts';
+import { encode } from '../../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { counted } from '../../../kernel/plain-words.ts';
+import { modelFileOf } from '../../../ml/models/model-file.ts';
+import { Model, parameterCount, tensorsOf } from '../../../ml/models/models.ts';
+import type { Metadata } from '../../../ml/models/safetensors.ts';
+import { RecordedTerms, termsText } from '../private-training/terms.ts';
+import { firstMember, restoreMember } from '../round-commit/committee.ts';
+import { applyEntry } from '../round-commit/ledger.ts';
+import type { CheckpointState } from '../round-commit/messages.ts';
+import { modelWords, provenanceMarks } from './provenance.ts';
+
+/** Terms beyond so many periods count as not recorded. */
+export const periodsMax = 64;
+
+/** Terms that were in force at a node or one of its peers. */
+export const Period = Schema.Struct({
+  terms: RecordedTerms,
+  /** The digest of the model or worker's state at their beginning, which owes nothing to them. It may be empty. */
+  since: Schema.String.check(Schema.isMaxLength(64)),
+});
+
+export const StoredProvenance = Schema.Struct({
+  format: Schema.Literal(1),
+  model: Model,
+  /** The metadata of its model files, without the terms. */
+  marks: Schema.Record(Schema.String, Schema.String),
+  periods: Schema.Array(Period),
+});
+
+export type Period = typeof Period.Type;
+export type StoredProvenance = typeof StoredProvenance.Type;
+
+export const unrecorded: Period = { terms: null, since: '' };
+
+export const areEqual = (a: Value, b: Value): boolean => equalBytes(encode(a), encode(b));
+
+export const distinct = <Item extends Value>(items: readonly Item[]): Item[] =>
+  items.filter((item, at) => items.findIndex((other) => areEqual(item, other)) === at);
+
+/** The terms under which a model may have been trained. `model` is the name of its blob. */
+export const termsBehind = (periods: readonly Period[], model: string): RecordedTerms[] =>
+  distinct(periods.filter(({ since }) => since !== model).map(({ terms }) => terms));
+
+export function storedModelFile(
+  { model, marks, periods }: StoredProvenance, name: string, weights: Uint8Array, more: Metadata = {},
+): Uint8Array {
+  const terms = termsBehind(periods, name);
+  const privacy = periods.length === 0 ? {} : { [provenanceMarks.privacy]: termsText(terms) };
+  return modelFileOf(model, weights, { ...marks, ...privacy, ...more });
+}
+
+/** The last round in an aggregator's log, committed or not, and its model. */
+export function newestModelIn(records: ValueMap): CheckpointState {
+  const member = firstMember('aggregator-00', ['aggregator-00'], 0);
+  const { checkpoint, log } = restoreMember(member, records, [], { trustDisk: true }, 0).state;
+  return log.reduce(applyEntry, checkpoint);
+}
+
+const layoutOf = (model: Model): Value => tensorsOf(model).map(({ name, shape }) => [name, shape]);
+export const haveSameTensors = (a: Model, b: Model): boolean => areEqual(layoutOf(a), layoutOf(b));
+
+export const sizedModelWords = (model: Model): string =>
+  `${modelWords(model)}, ${counted(parameterCount(model), 'parameter')}`;

@@ -1,0 +1,52 @@
+/** How a training weighs updates whose samples the aggregators did not deal, and what its strategy is told about them. */
+import { builtInStrategies } from '../../../ml/strategies/built-in.ts';
+import type { PrepareInput } from '../../define.ts';
+import { prepareEnrolledWeights, totalWeightOf } from '../private-training/enrolled-weights.ts';
+import type { PrivateOptions, PrivateWords } from '../private-training/options.ts';
+import type { LearningOptions } from './learning.ts';
+import { workersPerRound } from './participation.ts';
+import { choiceOf } from './strategy.ts';
+import type { StrategyOptions, StrategyWords } from './strategy.ts';
+
+type Words = PrivateWords & StrategyWords & Parameters<typeof workersPerRound>[0];
+type Weighing = Pick<LearningOptions, 'samplesEach'> & Pick<PrivateOptions, 'enrolledWeights'>;
+
+const isDpFedAvg = ({ privacy }: Words): boolean => privacy?.mechanism === 'dp-fedavg';
+
+/** Throws `SectionRefused`. */
+export function prepareWeighing(words: Words, { train }: LearningOptions, { counts, indices }: PrepareInput): Weighing {
+  if (words.consent?.rows !== 'enrolled') return {};
+  // The quadratic model has no rows, and the noise of DP-FedAvg is calibrated to equal weights.
+  if (train === null || isDpFedAvg(words)) return { samplesEach: 1 };
+  const workers = indices?.['worker'] ?? [...Array(counts['worker']).keys()];
+  return { enrolledWeights: prepareEnrolledWeights(words.consent.rowsAt, workers) };
+}
+
+/** Of the built-in strategies, only SCAFFOLD reads which share of all samples a round has merged. */
+function mayReadShare(words: Words): boolean {
+  const name = String(choiceOf(words)['name']);
+  return name === 'scaffold' || !builtInStrategies.has(name);
+}
+
+/** Gives a strategy the weight of all workers or, where aggregators do not know it, the share of workers that a round asks. */
+export function withShareOfRound<Options extends StrategyOptions>(
+  options: Options, words: Words, { enrolledWeights }: Weighing, workers: number,
+): Options {
+  const { strategy } = options;
+  if (strategy === undefined || !mayReadShare(words)) return options;
+  const asked = workersPerRound(words, workers) / workers;
+  if (isDpFedAvg(words)) return { ...options, strategy: { ...strategy, share: words.privacy?.samplingRate ?? asked } };
+  if (enrolledWeights === undefined) return options;
+  const samples = totalWeightOf(enrolledWeights);
+  return { ...options, strategy: { ...strategy, ...(samples === undefined ? { share: asked } : { samples }) } };
+}
+
+export function weighingAdvice(words: Words): string[] {
+  const { consent } = words;
+  if (consent?.rows !== 'enrolled' || consent.rowsAt !== undefined) return [];
+  if (isDpFedAvg(words) || !mayReadShare(words)) return [];
+  return [
+    'training.strategy may need the share of all rows that took part in a round, which is only estimated '
+    + 'when a worker is missing or not selected: set training.consent.rowsAt',
+  ];
+}

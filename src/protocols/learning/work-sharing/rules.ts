@@ -1,0 +1,252 @@
+/**
+ * Arithmetic of shared work: which member serves which worker, which updates count, which parts complete a round.
+ *
+ * Pure functions over plain values in id order. The aggregator's chart decides what to do with the answers;
+ * src/ml adds updates up.
+ */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { childKey, drawWord, purposes, seedKey } from '../../../kernel/draws.ts';
+import { compareNodeIds, inIdOrder } from '../../../kernel/ids.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { limits } from '../../../kernel/limits.ts';
+import type { Pulse } from '../membership/suspicion.ts';
+import { rememberedByText } from '../../remembered.ts';
+import type { SignedFrame } from '../../signed-frames.ts';
+import { trainingMessages, wordsOf } from '../training/messages.ts';
+import type { UpdateClaimed, UpdateSubmitted } from '../training/messages.ts';
+import { quorumOf } from '../training/rules.ts';
+import type { Pace, Transfer } from '../training/transfers.ts';
+import type { FailedWorkers, PartOffered } from './messages.ts';
+
+/** An update of the open round, with the weight that it was given and the frame that proves it. */
+export type TakenUpdate = {
+  readonly update: BlobRef;
+  readonly samples: number;
+  readonly frame: SignedFrame;
+  /** Only for selection by utility. */
+  readonly utility?: number;
+  readonly tookUs?: number;
+};
+
+/** A round with its model, on the way to a worker. */
+export type OpenedRound = Transfer & { readonly round: number };
+
+/** A worker as the aggregator that serves it sees it. */
+export type ServedWorker = {
+  readonly node: NodeId;
+  /** Among how many workers the data were divided for its share. */
+  readonly among: number;
+  /** Whether computing its shard is yet to be requested, in progress, or done. */
+  readonly cut: 'wanted' | 'underWay' | 'known';
+  readonly shard: BlobRef | null;
+  /** Samples of its share: the most that its update may weigh. */
+  readonly samples: number;
+  /** The attempt of a request to join that is to be answered once the share is known; null when none is. */
+  readonly asked: { readonly attempt: number; readonly holding: string | null } | null;
+  /** Whether it is known to have its share on disk; assumed for a worker taken over from another member. */
+  readonly holds: boolean;
+  readonly pulse: Pulse;
+  readonly suspected: boolean;
+  /** Its share on the way to it; null when it was not sent, or may be sent again. */
+  readonly given: Transfer | null;
+  /** The round that it was sent last; null when there was none, or it has forgotten. */
+  readonly opened: OpenedRound | null;
+  /** The newest round that it reports knowing, and how long models take to reach it. */
+  readonly knownRound: number;
+  readonly pace: Pace | null;
+  /** Its update of the open round; `refused` when it sent one that cannot be counted. */
+  readonly update: TakenUpdate | 'refused' | null;
+  /** Why no update of it counts in the open round, in words; null while one may. */
+  readonly failure: string | null;
+  /** Its signed frame of the previous round; null if none arrived. */
+  readonly previous: SignedFrame | null;
+  /** The reason for its pending removal, until that is committed; null if none is pending. */
+  readonly leaving: 'left' | 'emptyShare' | 'equivocation' | null;
+  /** Only where workers are selected: whether the open round goes on without it. */
+  readonly resting?: boolean;
+};
+
+/**
+ * Members in the order in which they serve a worker: by rendezvous hashing (D. G. Thaler, C. V. Ravishankar, "Using
+ * name-based mappings to increase hit rates", 1998), so that a member's failure moves only its own workers. The first
+ * serves, the second is the witness.
+ */
+export function membersFor(worker: NodeId, serving: readonly NodeId[]): readonly NodeId[] {
+  return orderAmong(serving)(worker).slice();
+}
+
+/** Tells whether a member is the witness of a worker, which is the second of its `membersFor`. */
+export function isWitnessOf(member: NodeId, serving: readonly NodeId[]): (worker: NodeId) => boolean {
+  const orderOf = orderAmong(serving);
+  return (worker) => orderOf(worker)[1] === member;
+}
+
+const root = seedKey(0, 0);
+
+function ranked(worker: NodeId, serving: readonly NodeId[]): readonly NodeId[] {
+  const key = childKey(root, `serve ${worker}`);
+  return serving
+    .map((member) => ({ member, rank: drawWord(childKey(key, member), purposes.rank) }))
+    .sort((a, b) => b.rank - a.rank || compareNodeIds(a.member, b.member))
+    .map(({ member }) => member);
+}
+
+/** Rankings are cached per member list: every member looks up every worker, and its own workers in each round. */
+const listsRememberedMax = 32;
+const orderAmongNamed = rememberedByText(listsRememberedMax, (names) => {
+  const serving = JSON.parse(names) as readonly NodeId[];
+  return rememberedByText(limits.nodesMax, (worker) => ranked(worker, serving));
+});
+
+let latest = { serving: [] as readonly NodeId[], orderOf: orderAmongNamed('[]') };
+
+/** Compares lists by content, since a caller may have mutated one. Usually the list is the same as in the previous call. */
+function orderAmong(serving: readonly NodeId[]): (worker: NodeId) => readonly NodeId[] {
+  if (serving.length !== latest.serving.length || serving.some((member, place) => member !== latest.serving[place])) {
+    latest = { serving: [...serving], orderOf: orderAmongNamed(JSON.stringify(serving)) };
+  }
+  return latest.orderOf;
+}
+
+/** The workers, of those that take part, which `member` serves. */
+export function workersOf(member: NodeId, workers: readonly NodeId[], serving: readonly NodeId[]): readonly NodeId[] {
+  const orderOf = orderAmong(serving);
+  return inIdOrder(workers.filter((worker) => orderOf(worker)[0] === member));
+}
+
+/** Whether the open round waits for this worker. */
+export function isAwaited({ suspected, update, leaving, resting }: ServedWorker): boolean {
+  return !suspected && update === null && leaving === null && resting !== true;
+}
+
+/** Why an update is not counted as submitted. `overweightUpdate` is counted, with the assigned weight. */
+export type UpdateFault =
+  | 'foreignUpdate'
+  | 'lateUpdate'
+  | 'futureUpdate'
+  | 'unselectedUpdate'
+  | 'duplicateUpdate'
+  | 'conflictingUpdate'
+  | 'unknownShare'
+  | 'oversizedUpdate'
+  | 'misshapenUpdate'
+  | 'emptyUpdate'
+  | 'overweightUpdate';
+
+/** What is wrong with an update for the open round; undefined when nothing is. */
+export function faultOfUpdate(
+  message: Pick<UpdateSubmitted, 'round' | 'update' | 'samples'>,
+  worker: ServedWorker | undefined,
+  openRound: number,
+  modelBytes: number,
+): UpdateFault | undefined {
+  if (worker === undefined || worker.leaving !== null) return 'foreignUpdate';
+  if (message.round < openRound) return 'lateUpdate';
+  if (message.round > openRound) return 'futureUpdate';
+  if (worker.resting === true) return 'unselectedUpdate';
+  if (worker.update === 'refused') return 'duplicateUpdate';
+  if (worker.update !== null) return isRepeated(worker.update, message) ? 'duplicateUpdate' : 'conflictingUpdate';
+  if (worker.cut !== 'known') return 'unknownShare';
+  if (message.update.bytes > modelBytes) return 'oversizedUpdate';
+  if (message.update.bytes < modelBytes) return 'misshapenUpdate';
+  if (message.samples === 0) return 'emptyUpdate';
+  return message.samples > worker.samples ? 'overweightUpdate' : undefined;
+}
+
+function isRepeated({ frame }: TakenUpdate, message: Pick<UpdateSubmitted, 'update' | 'samples'>): boolean {
+  const first = statementOf(frame);
+  return first?.digest === message.update.blob && first.samples === message.samples;
+}
+
+/** Whether an update is counted although something may be wrong with it. */
+export function isTaken(fault: UpdateFault | undefined): boolean {
+  return fault === undefined || fault === 'overweightUpdate';
+}
+
+/** Whether the sender should hear that it need not send this update again. */
+export function isAcknowledged(fault: UpdateFault | undefined): boolean {
+  return isTaken(fault) || fault === 'lateUpdate' || fault === 'duplicateUpdate';
+}
+
+/** What a worker has signed about its update of a round, in either kind of frame. */
+export type UpdateStatement = { readonly worker: NodeId; readonly round: number; readonly digest: string; readonly samples: number };
+
+/** The statement of a signed frame; undefined when it makes none, or when its message is malformed. */
+export function statementOf({ from, message }: SignedFrame): UpdateStatement | undefined {
+  const accepted = trainingMessages.find(({ kind }) => kind === message.kind)?.accepts(message) === true;
+  const said = message as UpdateSubmitted | UpdateClaimed;
+  if (!accepted || (said.kind !== 'UpdateClaimed' && said.kind !== 'UpdateSubmitted')) return undefined;
+  const digest = said.kind === 'UpdateClaimed' ? said.digest : said.update.blob;
+  return { worker: from, round: said.round, digest, samples: said.samples };
+}
+
+/**
+ * Whether two frames prove that their sender contradicted itself about one round: the same worker, the same round,
+ * another digest or another number of samples. Training is a function of worker, round and model, so that a restarted
+ * worker sends the same statement again. Signatures are checked separately (signed-frames.ts).
+ */
+export function areEquivocal(first: SignedFrame, second: SignedFrame): boolean {
+  // The common case; returning early saves two schema checks.
+  if (first === second || first.message['round'] !== second.message['round']) return false;
+  const [a, b] = [statementOf(first), statementOf(second)];
+  if (a === undefined || b === undefined || a.worker !== b.worker || a.round !== b.round) return false;
+  return a.digest !== b.digest || a.samples !== b.samples;
+}
+
+/** The parts that count now: of serving members, in this version of their list and for this round. */
+export function partsNow<Part extends Pick<PartOffered, 'term' | 'version' | 'round'> & { readonly node: NodeId }>(
+  parts: readonly Part[],
+  now: { readonly term: number; readonly version: number; readonly round: number; readonly serving: readonly NodeId[] },
+): readonly Part[] {
+  return parts.filter(
+    ({ node, term, version, round }) =>
+      term === now.term && version === now.version && round === now.round && now.serving.includes(node),
+  );
+}
+
+/** The kind of a failure is the text before the colon: the numbers and names after it differ between workers. */
+const kindOfFailure = (reason: string): string => reason.split(':', 1)[0]!;
+
+/** The number of a member's workers that cannot deliver, with a reason of the most common kind; undefined if there are none. */
+export function failedAmong(workers: readonly Pick<ServedWorker, 'failure'>[]): FailedWorkers | undefined {
+  const reasons = workers.map(({ failure }) => failure).filter((failure) => failure !== null);
+  if (reasons.length === 0) return undefined;
+  return { workers: reasons.length, reason: mostCommon(reasons.map((reason) => ({ workers: 1, reason }))) };
+}
+
+/** The first reason of the kind that most workers report. */
+function mostCommon(failed: readonly FailedWorkers[]): string {
+  const counts = new Map<string, number>();
+  for (const { workers, reason } of failed) counts.set(kindOfFailure(reason), (counts.get(kindOfFailure(reason)) ?? 0) + workers);
+  const most = Math.max(...counts.values());
+  return failed.find(({ reason }) => counts.get(kindOfFailure(reason)) === most)!.reason;
+}
+
+/**
+ * Why a round can never close, where too many workers cannot deliver for a quorum of the others; undefined while it
+ * can.
+ *
+ * A task that refuses its input always does, so waiting changes nothing. Byzantine workers that claim a failure have
+ * the same effect as silent ones: where the others are a quorum, the round closes without them. And more workers must
+ * report a failure than may be Byzantine (`byzantine`).
+ */
+export function whyNoQuorum(
+  failed: readonly FailedWorkers[],
+  { admitted, share, byzantine, canServe }: {
+    readonly admitted: number;
+    readonly share: number;
+    readonly byzantine: number;
+    /** Whether the aggregation rule works with this many updates. */
+    readonly canServe: (updates: number) => boolean;
+  },
+): string | undefined {
+  const unable = Math.min(admitted, failed.reduce((sum, { workers }) => sum + workers, 0));
+  const able = admitted - unable;
+  if (unable <= byzantine || (hasQuorum(able, admitted, share) && canServe(able))) return undefined;
+  return wordsOf(`${unable} of ${admitted} workers cannot train: ${mostCommon(failed)}`);
+}
+
+/** Whether updates of this many workers close a round among those admitted. */
+export function hasQuorum(counted: number, admitted: number, share: number): boolean {
+  return counted >= quorumOf(share, admitted);
+}

@@ -1,0 +1,84 @@
+/** The parties of a market as light clients. The ledger has the jobs (protocols/market); this protocol moves their blobs. */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { irrelevant, satisfied, unmet } from '../../../kernel/properties.ts';
+import type { Property } from '../../../kernel/properties.ts';
+import { defineProtocol } from '../../define.ts';
+import type { MarketEvents } from '../events.ts';
+import { sometimes } from '../../sometimes.ts';
+import { exchangeMessages } from './messages.ts';
+
+const bringsModel = ({ status, state }: ValueMap): boolean => status === 'settled' && state !== null;
+
+/** `settled` has the requester of each job that brought it a model, and `finished` those that got all of theirs. */
+const allJobsSettle: Property<{ settled: { [job: string]: NodeId }; finished: { [node: NodeId]: true } }> = {
+  name: 'every job of the requesters is settled',
+  kind: 'eventually',
+  watches: ['job-concluded', 'requester-finished'],
+  start: () => ({ settled: {}, finished: {} }),
+  observe({ settled, finished }, { kind, node, data }) {
+    if (kind === 'job-concluded') {
+      if (bringsModel(data)) settled[data['job'] as string] = node;
+      return unmet;
+    }
+    if (Object.values(settled).filter((one) => one === node).length === data['jobs']) finished[node] = true;
+    return Object.keys(finished).length === data['requesters'] ? satisfied : unmet;
+  },
+};
+
+/** The first ticket has the easiest target. */
+const ticketsHarden: Property<{ first: string | null }> = {
+  name: 'a ticket was four times as hard as the first',
+  kind: 'sometimes',
+  watches: ['member-joined'],
+  start: () => ({ first: null }),
+  observe(state, { data }) {
+    const { target } = data as MarketEvents['member-joined'];
+    if (target === null) return irrelevant;
+    state.first ??= target;
+    return 4n * BigInt(`0x${target}`) <= BigInt(`0x${state.first}`) ? satisfied : irrelevant;
+  },
+};
+
+export const exchangeProtocol = defineProtocol({
+  name: 'market-exchange',
+  about: 'The parties that the ledger names give each other a job\'s contract, data, models and openings, and verify their digests.',
+  version: 1,
+  transport: 'stream',
+  tolerates: {
+    crash: 'any nodes; a party that is down at a deadline loses what the market says',
+    byzantine: 'any parties: a false or missing blob ends in a declined offer, a repeated lease, or a delivery on the chain',
+    liars: ['requester', 'provider', 'auditor'],
+  },
+  messages: exchangeMessages,
+  records: {
+    'offer-declined': 'a provider will not take an offer, and why',
+    'training-begun': 'a provider began the steps of a lease; it names itself, so that a fault can wait for one provider',
+    'lease-checked': 'an auditor or a requester checked a lease, by `openings` or by `repetition`, and found it sound or not',
+    'result-demanded': 'a requester got no result from a worker, and will demand it on the chain',
+    'deadline-claimed': 'a proof showed a party that its claim of an overdue job was executed',
+    'funding-deferred': 'a requester holds a job back, because the base fee is above its limit',
+    'job-concluded': 'a requester saw one of its jobs end; `state` names the last model, if it has it',
+    'job-evaluated': 'a requester measured the accuracy of the model of a settled job',
+    'requester-finished': 'a requester has no job left of the `jobs` that the scenario gives it',
+  },
+  invariants: [],
+  phrases: [
+    allJobsSettle,
+    {
+      name: 'a requester has the model of a settled job', kind: 'eventually', watches: ['job-concluded'], start: () => null,
+      observe: (_, { data }) => (bringsModel(data) ? satisfied : unmet),
+    },
+    ticketsHarden,
+    sometimes('a party claimed an overdue job', 'deadline-claimed'),
+    sometimes('a provider declined an offer', 'offer-declined'),
+    sometimes('an auditor checked openings', 'lease-checked', ({ by }) => by === 'openings'),
+    sometimes('a lease was repeated', 'lease-checked', ({ by }) => by === 'repetition'),
+    sometimes('a requester demanded a result', 'result-demanded'),
+    sometimes('a requester waited for a lower base fee', 'funding-deferred'),
+  ],
+  measures: [{
+    name: 'jobAccuracy', about: 'The share of test samples that the model of a settled job of the market classifies correctly.',
+    bounds: { min: 0, max: 1 }, kind: 'job-evaluated', field: 'accuracy',
+  }],
+});

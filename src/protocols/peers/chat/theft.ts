@@ -1,0 +1,47 @@
+/** What a thief can read of chats, with a copy of one node's vault and the messages that it has overheard. */
+import type { Primitives } from '../../../crypto/primitives.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import type { Message } from '../../../kernel/contract.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Handle } from '../../../kernel/vault.ts';
+import type { ChatText } from './messages.ts';
+import { openText } from './modes.ts';
+import type { Keys } from './modes.ts';
+import { partsPrefix } from './store.ts';
+import type { Channel } from './store.ts';
+
+export type Overheard = { readonly from: NodeId; readonly to: NodeId; readonly message: Message };
+export type StolenText = Omit<Overheard, 'message'> & { readonly chat: string; readonly number: number; readonly text: Uint8Array };
+
+/** The keys as the other end would use them. */
+function mirrored(keys: Keys): Keys {
+  const { cipher } = keys;
+  return { ...keys, cipher: 'rootKey' in cipher ? { ...cipher, receiving: cipher.sending } : { ...cipher, receiveKey: cipher.sendKey } };
+}
+
+/**
+ * Tries the keys of every stolen channel on every `ChatText` from or to the victim, and follows each ratchet as far as it leads.
+ * Unread texts need no key: they are the private entries of the vault.
+ */
+export function readWithStolen(
+  primitives: Primitives,
+  victim: NodeId,
+  entries: ReadonlyMap<Handle, Value>,
+  heard: readonly Overheard[],
+): StolenText[] {
+  const texts = heard.filter(({ from, to, message }) => message.kind === 'ChatText' && (from === victim || to === victim));
+  const read = new Map<string, StolenText>();
+  for (const [handle, value] of entries) {
+    const stolen = handle.startsWith(partsPrefix) ? (value as Partial<Extract<Channel, { keys: Keys }>>).keys : undefined;
+    for (let keys of stolen === undefined ? [] : [stolen, mirrored(stolen)]) {
+      for (const { from, to, message } of texts) {
+        const { chat, number, envelope } = message as ChatText;
+        const opened = handle.startsWith(partsPrefix + chat) ? openText(primitives, keys, number, envelope) : undefined;
+        if (opened === undefined) continue;
+        keys = opened.keys;
+        read.set(`${chat} ${from} ${to} ${number}`, { chat, from, to, number, text: opened.text });
+      }
+    }
+  }
+  return [...read.values()];
+}

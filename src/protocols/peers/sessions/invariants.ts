@@ -1,0 +1,99 @@
+/** Properties of sessions. Those of the handshakes' cryptography are in protocols/security. */
+import { inIdOrder } from '../../../kernel/ids.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { factOf, irrelevant, satisfied, unmet, violated } from '../../../kernel/properties.ts';
+import type { Property } from '../../../kernel/properties.ts';
+import type { Micros } from '../../../kernel/time.ts';
+
+const withinCaps: Property<null> = {
+  name: 'a peer stays within its caps',
+  kind: 'always',
+  watches: ['peer-load'],
+  start: () => null,
+  observe(_, observation) {
+    const { node, honest, data } = observation;
+    if (!honest) return irrelevant;
+    const exceeded = Object.entries(data['caps'] as Record<string, number>).find(([name, cap]) => (data[name] as number) > cap);
+    if (exceeded === undefined) return satisfied;
+    const words = `${node} has ${data[exceeded[0]] as number} ${exceeded[0]}`;
+    return violated(`${words}, and its cap is ${exceeded[1]}`, factOf(observation, words));
+  },
+};
+
+/** The state maps the keys and addresses of honest peers to their nodes. An outsider's address is not protected. */
+const noHonestBan: Property<Record<string, NodeId>> = {
+  name: 'no honest peer is banned',
+  kind: 'always',
+  watches: ['peer-started', 'ban-imposed'],
+  start: () => ({}),
+  observe(owners, observation) {
+    const { kind, node, honest, data } = observation;
+    if (!honest) return irrelevant;
+    if (kind === 'peer-started') {
+      owners[`key ${data['key'] as string}`] = node;
+      if (data['outsider'] === false) owners[`address ${node}`] = node;
+      return irrelevant;
+    }
+    const { what, name, reason } = data as { what: string; name: string; reason: string };
+    const victim = owners[`${what} ${name}`];
+    if (victim === undefined) return satisfied;
+    return violated(`${node} has banned the ${what} of the honest ${victim}`, factOf(observation, `bans ${victim} for ${reason}`));
+  },
+};
+
+/** The state has the last probe of each session. */
+const probesInOrder: Property<Record<string, number>> = {
+  name: 'a session delivers each probe once, in order',
+  kind: 'always',
+  watches: ['probe-received'],
+  start: () => ({}),
+  observe(last, observation) {
+    if (!observation.honest) return irrelevant;
+    const { peer, session, number } = observation.data as { peer: string; session: string; number: number };
+    const name = `${observation.node} ${peer} ${session}`;
+    const before = last[name] ?? 0;
+    last[name] = number;
+    if (number > before) return satisfied;
+    const words = `${observation.node} got probe ${number} of ${peer}`;
+    return violated(`${words} after probe ${before}`, factOf(observation, words));
+  },
+};
+
+/** The state has, by living node and peer, the time of the last answer. */
+const allReached: Property<Record<NodeId, Record<string, Micros>>> = {
+  name: 'all honest peers reach each other',
+  kind: 'eventually',
+  watches: ['peer-started', 'probe-answered', 'world-killed', 'world-run-ended'],
+  start: () => ({}),
+  observe(answers, { kind, node, honest, at, data }) {
+    if (kind === 'peer-started' && honest && data['outsider'] === false) answers[node] = {};
+    if (kind === 'probe-answered' && node in answers) answers[node]![data['peer'] as string] = at;
+    if (kind === 'world-killed') delete answers[node];
+    if (kind !== 'world-run-ended') return irrelevant;
+    const nodes = inIdOrder(Object.keys(answers));
+    for (const from of nodes) {
+      const silent = nodes.find((to) => to !== from && (answers[from]![to] ?? -1) < at * 0.75);
+      if (silent !== undefined) return { ...unmet, because: `${silent} answered no probe of ${from} in the last quarter of the run` };
+    }
+    return nodes.length > 1 ? satisfied : { ...unmet, because: 'fewer than two honest peers are alive' };
+  },
+};
+
+function happens(name: string, kind: string, matches: (data: ValueMap) => boolean = () => true): Property<null> {
+  const observe: Property['observe'] = (_, { honest, data }) => (honest && matches(data) ? satisfied : irrelevant);
+  return { name, kind: 'sometimes', watches: [kind], start: () => null, observe };
+}
+
+export const sessionInvariants: readonly Property[] = [withinCaps, noHonestBan, probesInOrder];
+
+export const sessionPhrases: readonly Property[] = [
+  allReached,
+  happens('a session was opened', 'session-opened'),
+  happens('two peers dialled each other at once', 'session-ended', ({ reason }) => reason === 'duplicate'),
+  happens('a handshake timed out', 'session-ended', ({ reason }) => reason === 'handshakeTimeout'),
+  happens('a stranger was evicted', 'session-ended', ({ reason }) => reason === 'evicted'),
+  happens('a stranger waited to be accepted', 'peer-load', ({ requests }) => requests !== 0),
+  happens('an address was banned', 'ban-imposed', ({ what }) => what === 'address'),
+  happens('a key was banned', 'ban-imposed', ({ what }) => what === 'key'),
+];

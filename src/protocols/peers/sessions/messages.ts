@@ -1,0 +1,72 @@
+/** The messages that open, keep and close sessions. Anyone can forge those in the clear, so none of them ends an open session. */
+import * as Schema from 'effect/Schema';
+import { CountSchema, defineMessage } from '../../define.ts';
+import type { MessageDefinition } from '../../define.ts';
+import type { HandshakeFields } from '../handshake/steps.ts';
+import { MacSchema, NonceSchema, PublicKeySchema, sealedSchema } from '../../security.ts';
+
+export const protocolVersion = '1.0';
+/** Noise authenticates it, so a forger cannot join two versions. */
+export const prologue: Uint8Array = new TextEncoder().encode(`orrery/peers ${protocolVersion}`);
+
+/** The disconnect codes of the go-p2p network. */
+export const closeCodes = { normal: 1000, goingAway: 1001, protocol: 1002, timeout: 1003, shutdown: 1004 } as const;
+
+/** The kinds of each handshake's messages, in order. */
+export const handshakeKinds = {
+  compatible: ['CompatibleHello', 'CompatibleReply'],
+  XX: ['XxHello', 'XxReply', 'XxProof'],
+  XK: ['XkHello', 'XkReply', 'XkProof'],
+  IK: ['IkHello', 'IkReply'],
+} as const;
+
+export type HandshakeMessage = HandshakeFields & {
+  readonly kind: string;
+  /** The initiator chooses it. */
+  readonly session: string;
+  readonly version?: string;
+  /** In a `CompatibleReply`: the responder's owner has yet to accept the initiator. */
+  readonly deferred?: true;
+};
+export type HandshakeRefused = { readonly kind: 'HandshakeRefused'; readonly session: string; readonly reason: string };
+export type SessionClosed = { readonly kind: 'SessionClosed'; readonly code: number; readonly reason: string };
+
+/** What the vault reads of a message. */
+export function fieldsOf(message: HandshakeMessage): HandshakeFields {
+  const { kind: _kind, session: _session, version: _version, deferred: _deferred, ...fields } = message;
+  return fields;
+}
+
+const session = Schema.String.check(Schema.isPattern(/^[\w.-]{1,80}$/u));
+const reason = Schema.String.check(Schema.isPattern(/^[A-Za-z]{1,40}$/u));
+const code = Schema.Int.check(Schema.isBetween({ minimum: 1000, maximum: 4999 }));
+const hello = { session, version: Schema.String.check(Schema.isMaxLength(16)) };
+const ephemeral = PublicKeySchema;
+const sealedKey = sealedSchema([['publicKey']]);
+const payload = sealedSchema([[]]);
+/** The initiator's key and its advertised address. In IK that address is early data. */
+const introduction = { sealedKey, payload: sealedSchema([[]], 316) };
+const deferred = Schema.optionalKey(Schema.Literal(true));
+const sealed = { sealed: true };
+
+export const sessionMessages: readonly MessageDefinition[] = [
+  defineMessage('CompatibleHello', { ...hello, key: PublicKeySchema, challenge: NonceSchema }),
+  defineMessage('CompatibleReply', { session, key: PublicKeySchema, response: MacSchema, deferred }),
+  defineMessage('XxHello', { ...hello, ephemeral }),
+  defineMessage('XxReply', { session, ephemeral, sealedKey, payload }),
+  defineMessage('XxProof', { session, ...introduction }),
+  defineMessage('XkHello', { ...hello, ephemeral, payload }),
+  defineMessage('XkReply', { session, ephemeral, payload }),
+  defineMessage('XkProof', { session, ...introduction }),
+  defineMessage('IkHello', { ...hello, ephemeral, ...introduction }),
+  defineMessage('IkReply', { session, ephemeral, payload }),
+  defineMessage('HandshakeRefused', { session, reason }),
+  // The last frame on a link: a transport with one socket for each link closes it after this.
+  defineMessage('LinkClosed', { code, reason }),
+  defineMessage('SessionAccepted', {}, [], sealed),
+  defineMessage('SessionDeferred', {}, [], sealed),
+  // Keep-alive uses the number 0, and probes count from 1.
+  defineMessage('SessionPing', { number: CountSchema }, [], sealed),
+  defineMessage('SessionPong', { number: CountSchema }, [], sealed),
+  defineMessage('SessionClosed', { code, reason }, [], sealed),
+];

@@ -1,0 +1,81 @@
+/** What a scenario may set for all-reduce. The section of the role that embeds it spreads `allReduceWords` among its own keys. */
+import * as Schema from 'effect/Schema';
+import type { Micros } from '../../../kernel/time.ts';
+import type { Compression } from '../../../ml/compression/compression.ts';
+import { aggregationRuleNames, leastUpdates, refusalOf } from '../../../ml/rules/aggregation-rule.ts';
+import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { excessOf } from '../../../ml/rules/rule-work.ts';
+import { SectionRefused } from '../../define.ts';
+import { described, DurationUs, withDefault } from '../../quantities.ts';
+import { aggregationWords, ruleOf } from '../../learning/training/aggregation.ts';
+import { membersMax } from './messages.ts';
+import type { UntrainedRange } from './spans.ts';
+
+const { byzantine, clippingRadius, clippingIterations, smoothing, smoothingIterations, preAggregate, bucketSize } = aggregationWords;
+
+export const allReduceWords = {
+  topology: described(withDefault(Schema.Literals(['butterfly', 'ring']), 'butterfly'), 'How the parts of a vector travel in a group.'),
+  // FLTrust trains on a whole model, which no reducer of a part can do.
+  aggregate: described(
+    withDefault(Schema.Literals(aggregationRuleNames.filter((name) => name !== 'fltrust')), 'mean'), 'The rule by which a part is reduced.',
+  ),
+  byzantine, clippingRadius, clippingIterations, smoothing, smoothingIterations, preAggregate, bucketSize,
+  crossCheck: described(
+    Schema.optionalKey(Schema.Boolean), 'Whether each member tests the result against the others\' sketches; on if byzantine is above 0.',
+  ),
+  crossCheckTolerance: described(
+    withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0.01, maximum: 100 })), 1),
+    'How far a result may lie from the centre of the contributions, as a multiple of their spread.',
+  ),
+  lostParts: described(
+    withDefault(Schema.Literals(['zero', 'local']), 'zero'),
+    'What stands in for the part of a silent reducer: zero, which keeps peers alike, or the peer\'s own values.',
+  ),
+  slack: described(withDefault(DurationUs, '2s'), 'What each deadline of all-reduce allows for latency and tasks, beside the transfer.'),
+} as const;
+
+export type AllReduceWords = Schema.Struct.Type<typeof allReduceWords>;
+
+/** The same for all members of a group. */
+export type AllReduceSettings = {
+  readonly topology: 'butterfly' | 'ring';
+  readonly rule: AggregationRule;
+  readonly compression: Compression | null;
+  /** Coordinates of a vector. */
+  readonly length: number;
+  /** Ascending. Left out where there are none, or where they need no treatment of their own. */
+  readonly untrained?: readonly UntrainedRange[];
+  /** The tolerance of the cross-check; null without one. */
+  readonly tolerance: number | null;
+  readonly lostParts: 'zero' | 'local';
+  readonly slackUs: Micros;
+};
+
+/** The smallest group that can reduce by this rule. */
+export const fewestMembers = ({ rule }: Pick<AllReduceSettings, 'rule'>): number => leastUpdates(rule);
+
+/** Why a group of this size cannot reduce; undefined if it can. */
+export function refusalOfGroup(rule: AggregationRule, members: number): string | undefined {
+  if (members > membersMax) return `a group has at most ${membersMax} members, and this one has ${members}`;
+  const refusal = refusalOf(rule, members, 'Byzantine peer');
+  return refusal === undefined ? undefined : `the group is too small for ${refusal}`;
+}
+
+/** `peers` is the size of the largest group that can form. Throws `SectionRefused`. */
+export function allReduceSettingsOf(
+  words: AllReduceWords, { compression, length, peers }: Pick<AllReduceSettings, 'compression' | 'length'> & { readonly peers: number },
+): AllReduceSettings {
+  const { topology, lostParts, slack: slackUs, crossCheck = words.byzantine > 0 } = words;
+  const rule = ruleOf(words);
+  const members = Math.min(peers, membersMax);
+  if (rule.name === 'mean' && crossCheck) {
+    const advice = 'take a robust rule such as trimmed-mean, or set crossCheck to false';
+    throw new SectionRefused(`the mean tolerates no Byzantine peer, so it cannot replace a part that fails: ${advice}`, ['aggregate']);
+  }
+  const refusal = refusalOfGroup(rule, members);
+  if (refusal !== undefined) throw new SectionRefused(`${refusal}; add peers or lower byzantine`, ['byzantine']);
+  const excess = rule.name === 'mean' ? undefined : excessOf(rule, members, length);
+  if (excess !== undefined) throw new SectionRefused(excess, ['aggregate']);
+  if (slackUs <= 0) throw new SectionRefused('no message arrives at once: give slack at least the time of a round trip', ['slack']);
+  return { topology, rule, compression, length, tolerance: crossCheck ? words.crossCheckTolerance : null, lostParts, slackUs };
+}

@@ -1,0 +1,75 @@
+/** How a group divides a vector, and how long it waits. Every member derives the same plan from the list of members. */
+import type { NodeId } from '../../../kernel/ids.ts';
+import { microsPerSecond } from '../../../kernel/time.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { AllReduceSettings } from './options.ts';
+import type { Span } from './spans.ts';
+import { partBytes, spanOf } from './spans.ts';
+
+/** `bitsPerSecond` is the slower direction of the member's link, above 0. */
+export type Member = { readonly node: NodeId; readonly bitsPerSecond: number };
+
+export type { Span };
+
+export type Plan = {
+  readonly spans: readonly Span[];
+  /** The wait for an answer, during which every member can send and receive one phase's bytes twice. */
+  readonly stepUs: Micros;
+  /** From the beginning: when a reducer stops waiting for the ring or, in a butterfly, for senders. */
+  readonly sendersUs: Micros;
+  /** From the beginning: when a member asks reducers for results that the ring did not bring. */
+  readonly ringUs: Micros;
+  /** From the beginning: when a member stops waiting for reducers. */
+  readonly reducersUs: Micros;
+  readonly slowestBitsPerSecond: number;
+};
+
+/** Twice the time that the bytes take on a link. */
+export const transferUs = (bytes: number, bitsPerSecond: number): Micros => Math.ceil((2 * 8 * bytes * microsPerSecond) / bitsPerSecond);
+
+export const bytesOfSpan = ({ compression }: AllReduceSettings, span: Span): number =>
+  (span.length === 0 ? 0 : partBytes(compression, span));
+
+/** Bounds what a false claim wins of the vector, and adds to the deadlines. A group of two has no such bound. */
+function believedRates(members: readonly Member[]): number[] {
+  const median = members.map(({ bitsPerSecond }) => bitsPerSecond).toSorted((a, b) => a - b)[members.length >>> 1]!;
+  return members.map(({ bitsPerSecond }) => Math.min(4 * median, Math.max(median / 64, bitsPerSecond)));
+}
+
+const rotated = <Item>(items: readonly Item[], first: number): Item[] => [...items.slice(first), ...items.slice(0, first)];
+
+/** A reducer feeds back its error best while it keeps its coordinates, so they then move only once in this many rounds. */
+const roundsInPlace = 16;
+
+function spansOf({ length, untrained }: AllReduceSettings, shares: readonly number[]): Span[] {
+  const total = shares.reduce((sum, share) => sum + share, 0);
+  let [offset, before] = [0, 0];
+  return shares.map((share) => {
+    before += share;
+    const span = { offset, length: Math.round(length * (before / total)) - offset };
+    offset += span.length;
+    return spanOf(span, untrained);
+  });
+}
+
+/**
+ * Parts follow bandwidth in a butterfly. In a ring they are equal: a member sends the vector twice, less its own part and its
+ * successor's, so a smaller part would give a slow member more to send.
+ * They move on with `round`, so that a reducer that stays silent does not keep the same weights from ever learning.
+ */
+export function planOf(settings: AllReduceSettings, members: readonly Member[], round: number): Plan {
+  const { topology, slackUs } = settings;
+  const rates = believedRates(members);
+  const first = Math.floor(round / (settings.compression?.errorFeedback ? roundsInPlace : 1)) % members.length;
+  const spans = rotated(spansOf(settings, rotated(topology === 'ring' ? rates.map(() => 1) : rates, first)), members.length - first);
+  const bytes = spans.map((span) => bytesOfSpan(settings, span));
+  const total = bytes.reduce((sum, part) => sum + part, 0);
+  const busiestUs = Math.max(...bytes.map((own, place) => transferUs(Math.max(total - own, (members.length - 1) * own), rates[place]!)));
+  const stepUs = slackUs + busiestUs;
+  // A lap has time to skip two silent members, and an eighth of the slack for each hop.
+  const sendersUs = topology === 'ring' ? 3 * stepUs + Math.ceil((members.length * slackUs) / 8) : stepUs;
+  // After its senders' deadline a reducer of a ring asks them directly for one step, and its result takes another.
+  const ringUs = sendersUs + 2 * stepUs;
+  const reducersUs = topology === 'ring' ? ringUs + stepUs : 2 * stepUs + slackUs;
+  return { spans, stepUs, sendersUs, ringUs, reducersUs, slowestBitsPerSecond: Math.min(...rates) };
+}

@@ -1,0 +1,185 @@
+/** The state of one member in one group, and the small moves that all phases share. */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import type { ComputeCommand, RecordCommand, RejectCommand, SendCommand } from '../../../kernel/contract.ts';
+import { childKey, numberedKey, seedKey } from '../../../kernel/draws.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { AllReduceMessage, Mean, PartPassed, PartReduced } from './messages.ts';
+import type { AllReduceSettings } from './options.ts';
+import type { Member, Plan } from './plan.ts';
+
+export type Beginning = {
+  /** Names this attempt of this group, and no other. */
+  readonly group: string;
+  /** The same list for all members, this one included. */
+  readonly members: readonly Member[];
+  /** Float32. */
+  readonly vector: BlobRef;
+  /** A whole number from 1, such as samples. A robust rule counts every member once instead. */
+  readonly weight: number;
+  /** That of the last outcome; null at first. */
+  readonly residual: BlobRef | null;
+  /** A whole number that all members share, and that rises by 1 each round. It places the parts, and seeds rounding and rules. */
+  readonly seed: number;
+  /** A whole number from the member's own dice, which the others must not know: the seed of its cross-check. */
+  readonly secret: number;
+};
+
+export type Offence = { readonly node: NodeId; readonly reason: string; readonly words: string };
+
+export type Reduced = {
+  readonly kind: 'reduced';
+  readonly group: string;
+  /** Float32. */
+  readonly mean: BlobRef;
+  /** The SHA-256 of `mean`. */
+  readonly digest: string;
+  /** The total weight in a typical part; under a robust rule, its number of contributors. It is 0 if every part was lost. */
+  readonly weight: number;
+  readonly lost: readonly number[];
+  /** The coordinates in the lost parts. */
+  readonly lostLength: number;
+  /** The parts that failed the cross-check. */
+  readonly corrupt: readonly number[];
+  readonly silent: readonly NodeId[];
+  readonly invalid: readonly Offence[];
+  readonly residual: BlobRef | null;
+};
+
+export type AllReduceOutcome = Reduced | { readonly kind: 'refused'; readonly group: string; readonly words: string };
+
+export type AllReduceCommand = SendCommand | ComputeCommand | RecordCommand | RejectCommand;
+
+/** The contributions to a part that this member reduces. */
+export type Collection = {
+  /** What came round the ring. */
+  readonly passed: Mean | null;
+  /** Those that came directly, each with one contributor. One that was refused has no values. */
+  readonly offers: readonly Mean[];
+  /** Whether it still waits for the ring. */
+  readonly awaitsRing: boolean;
+  readonly dueUs: Micros;
+};
+
+export type Result = Mean & {
+  /** Whether its reducer sent it directly and unasked. An honest one does so only with contributions that came directly. */
+  readonly isDirect: boolean;
+  /** Whether the cross-check takes it for a plain mean from the ring. */
+  readonly isRingMean: boolean;
+  /** Whether this member reduced it for itself, without compression. */
+  readonly isPlain: boolean;
+};
+
+export type Part = {
+  /** This member's compressed values. */
+  readonly piece: BlobRef | null;
+  readonly collection: Collection | null;
+  /** Null while it is awaited. A lost part has a result without values. */
+  readonly result: Result | null;
+  /** Whether this member has taken up a mean of this part from the ring. */
+  readonly isPassed: boolean;
+  /** The error of compressing that mean, in units of this member's vector. */
+  readonly hopError: BlobRef | null;
+};
+
+/** Why a task runs. */
+export type Purpose =
+  | { readonly what: 'cut' | 'check' | 'join' }
+  | { readonly what: 'sketch'; readonly from: number }
+  | { readonly what: 'reduce'; readonly part: number; readonly means: readonly Mean[]; readonly isMixed: boolean }
+  | { readonly what: 'add'; readonly from: number; readonly message: PartPassed }
+  | { readonly what: 'inspect'; readonly from: number; readonly message: PartPassed | PartReduced };
+
+export type Job = { readonly command: ComputeCommand; readonly purpose: Purpose; readonly failures: number };
+
+export type Session = {
+  readonly beginning: Beginning;
+  /** Counts this member's groups, so that the keys of tasks differ. */
+  readonly serial: number;
+  readonly me: number;
+  readonly plan: Plan;
+  readonly beganUs: Micros;
+  /** Whether its own part goes round the ring, and it takes results from there. Otherwise it only serves the others' parts. */
+  readonly usesRing: boolean;
+  readonly phase: 'cutting' | 'reducing' | 'sketching' | 'checking' | 'replacing' | 'joining' | 'ended';
+  /** The deadline of the phase. */
+  readonly dueUs: Micros | null;
+  readonly parts: readonly Part[];
+  /** The vector with its residual, as `all-reduce/cut` gave it. */
+  readonly owed: BlobRef | null;
+  /** The result of its own part as it was sent, and the error of compressing it. */
+  readonly shared: Mean | null;
+  readonly sharedError: BlobRef | null;
+  /** Its successor is `stride` places on. Until that confirms, `unconfirmed` holds what it was sent. */
+  readonly ring: {
+    readonly stride: number; readonly unconfirmed: readonly (PartPassed | PartReduced)[] | null; readonly dueUs: Micros | null;
+  };
+  readonly sketches: readonly { readonly member: number; readonly sketches: BlobRef | null }[];
+  /** Names of what may happen only once, such as each message. */
+  readonly seen: readonly string[];
+  readonly jobs: readonly Job[];
+  readonly corrupt: readonly number[];
+  readonly silent: readonly number[];
+  readonly invalid: readonly Offence[];
+};
+
+/** One step's working copy. Its fields are replaced, and their values never changed. */
+export type Turn = {
+  readonly settings: AllReduceSettings;
+  readonly nowUs: Micros;
+  readonly commands: AllReduceCommand[];
+  readonly session: { -readonly [Key in keyof Session]: Session[Key] };
+  outcome: AllReduceOutcome | null;
+};
+
+export const noMean: Mean = { values: null, weight: 0, contributors: [] };
+export const noResult: Result = { ...noMean, isDirect: false, isRingMean: false, isPlain: false };
+
+export const nodeAt = ({ session }: Turn, member: number): NodeId => session.beginning.members[member]!.node;
+
+export const othersOf = ({ session }: Turn): number[] => [...session.parts.keys()].filter((member) => member !== session.me);
+
+export const isRobust = ({ settings }: Turn): boolean => settings.rule.name !== 'mean';
+
+export const ownWeight = (turn: Turn): number => (isRobust(turn) ? 1 : turn.session.beginning.weight);
+
+export function tell(turn: Turn, member: number, message: AllReduceMessage): void {
+  turn.commands.push({ type: 'send', to: nodeAt(turn, member), message });
+}
+
+export function changePart({ session }: Turn, part: number, changes: Partial<Part>): void {
+  session.parts = session.parts.with(part, { ...session.parts[part]!, ...changes });
+}
+
+/** True only the first time that it is asked about a name. */
+export function isFirst({ session }: Turn, name: string): boolean {
+  if (session.seen.includes(name)) return false;
+  session.seen = [...session.seen, name];
+  return true;
+}
+
+export function noteSilent({ session }: Turn, members: readonly number[]): void {
+  session.silent = [...new Set([...session.silent, ...members])].toSorted((a, b) => a - b);
+}
+
+/** Counts a refusal, and keeps the first offence of each member for the outcome. */
+export function blame(turn: Turn, member: number, reason: string, words: string): void {
+  const { session } = turn;
+  const node = nodeAt(turn, member);
+  turn.commands.push({ type: 'reject', reason, data: { group: session.beginning.group, from: node, words } });
+  if (!session.invalid.some((offence) => offence.node === node)) session.invalid = [...session.invalid, { node, reason, words }];
+}
+
+export function startJob(turn: Turn, purpose: Purpose, name: string, input: Value): void {
+  const { session } = turn;
+  const key = `all-reduce/${session.serial}/${purpose.what}/${name}`;
+  const command: ComputeCommand = { type: 'compute', task: `all-reduce/${purpose.what}`, key, input };
+  session.jobs = [...session.jobs, { command, purpose, failures: 0 }];
+  turn.commands.push(command);
+}
+
+/** A seed of its own for each group, use and number. */
+export function seedFor({ session: { beginning } }: Turn, use: string, number: number): number {
+  return numberedKey(childKey(childKey(seedKey(beginning.seed, 0), beginning.group), use), number).low >>> 0;
+}

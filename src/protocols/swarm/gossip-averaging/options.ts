@@ -1,0 +1,90 @@
+/** What a scenario may set under `gossip-averaging`. Durations decode to microseconds. */
+import * as Schema from 'effect/Schema';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { Compression } from '../../../ml/compression/compression.ts';
+import { aggregationFields, refusalOf } from '../../../ml/rules/aggregation-rule.ts';
+import type { RobustRule } from '../../../ml/rules/aggregation-rule.ts';
+import { excessOf } from '../../../ml/rules/rule-work.ts';
+import { between, SectionRefused } from '../../define.ts';
+import { idleIf } from '../../idle-keys.ts';
+import { learnerOptionsOf, learnerSection, learnerWords, lengthOf } from '../../learning/learner/options.ts';
+import type { LearnerOptions } from '../../learning/learner/options.ts';
+import { described, DurationUs, withDefault } from '../../quantities.ts';
+import { aggregationWords, ruleOf } from '../../learning/training/aggregation.ts';
+import { idleRuleKeys } from '../../learning/training/idle-keys.ts';
+import { degreeOf, neighboursMax } from './topology.ts';
+
+/** FLTrust and SignGuard judge the direction of an update, which a difference between two models does not have. */
+const ruleNames = [
+  'mean', 'median', 'trimmed-mean', 'krum', 'multi-krum', 'geometric-median', 'centered-clipping', 'bulyan', 'mda', 'monna', 'meamed',
+] as const;
+
+const Words = Schema.Struct({
+  ...learnerWords,
+  topology: described(withDefault(Schema.Literals(['ring', 'random', 'all']), 'ring'), 'Which nodes are neighbours. The graph is fixed.'),
+  neighbours: described(Schema.optionalKey(between(2, neighboursMax)), 'Neighbours of a node, an even number: 2 in a ring, 4 if random.'),
+  aggregate: described(withDefault(Schema.Literals(ruleNames), 'mean'), 'The rule by which a node combines models.'),
+  byzantine: described(withDefault(aggregationFields.byzantine, 0), 'f: how many neighbours of one node may be Byzantine.'),
+  preAggregate: aggregationWords.preAggregate,
+  clippingRadius: described(withDefault(aggregationFields.clippingRadius, 1), 'Centered clipping: the longest pull of a neighbour.'),
+  clippingIterations: described(withDefault(aggregationFields.clippingIterations, 1), 'Centered clipping: steps a round.'),
+  smoothing: aggregationWords.smoothing,
+  smoothingIterations: aggregationWords.smoothingIterations,
+  mixing: described(
+    Schema.optionalKey(Schema.Finite.check(Schema.isGreaterThan(0), Schema.isLessThanOrEqualTo(1))),
+    'How far a node moves towards the result of the rule: 1, or less by default where compression loses much.',
+  ),
+  wait: described(
+    withDefault(DurationUs.check(Schema.isGreaterThanOrEqualTo(1_000, { expected: 'at least 1ms' })), '5s'),
+    'How long a node waits for a neighbour. One that missed this wait is not awaited until it has caught up.',
+  ),
+  staleness: described(withDefault(between(1, 1_000), 4), 'The most rounds by which a model may be behind and still count.'),
+  saveEvery: described(withDefault(between(1, 1_000_000), 10), 'Rounds between two saves of a node\'s model.'),
+});
+
+export type GossipOptions = Omit<LearnerOptions<typeof Words.Type>, 'mixing'> & { readonly rule: RobustRule; readonly mixing: number };
+
+/** The copies must keep up with the models, so a method that leaves out more needs a smaller step. */
+function usualMixing(compression: Compression | null): number {
+  if (compression === null || compression.name === 'int8') return 1;
+  if (compression.name === 'top-k') return Math.min(1, 0.03 + 2 * compression.keep);
+  return compression.name === 'qsgd' ? Math.min(1, compression.levels / 25) : 0.7;
+}
+
+function prepare(options: LearnerOptions<typeof Words.Type>): Pick<GossipOptions, 'rule' | 'mixing' | 'compression'> {
+  const { topology, neighbours, compression, seed } = options;
+  if (neighbours !== undefined && topology === 'all') throw new SectionRefused('has no use with all: leave it out', ['neighbours']);
+  if (neighbours !== undefined && neighbours % 2 === 1) throw new SectionRefused('must be even: half are on each side', ['neighbours']);
+  const degree = degreeOf(options);
+  if (degree > neighboursMax) {
+    throw new SectionRefused(`gives each node ${degree} neighbours, and the limit is ${neighboursMax}: take random`, ['topology']);
+  }
+  const named = ruleOf(options);
+  const rule: RobustRule = named.name === 'mean' ? { name: 'average', byzantine: 0 } : { ...named, seed };
+  const refusal = refusalOf(rule, degree + 1, 'Byzantine node');
+  if (refusal !== undefined) {
+    const remedy = degree + 1 < options.learners.count ? 'Raise neighbours' : 'Add nodes';
+    throw new SectionRefused(`a node has ${degree} + 1 models, with its own: ${refusal}. ${remedy}, or lower byzantine`, ['byzantine']);
+  }
+  const excess = excessOf(rule, degree + 1, lengthOf(options));
+  if (excess !== undefined) throw new SectionRefused(excess, ['aggregate']);
+  // The next difference holds what this one left out, so error feedback cannot be off. The flag also makes QSGD contractive.
+  return { rule, mixing: options.mixing ?? usualMixing(compression), compression: compression && { ...compression, errorFeedback: true } };
+}
+
+export const gossipAveragingSection = learnerSection({
+  key: 'gossip-averaging',
+  about: 'How nodes train and average their models with a few neighbours.',
+  role: 'gossip-learner',
+  schema: Words,
+  idleKeys: [
+    ...idleRuleKeys,
+    idleIf(['compression.errorFeedback'], () => true, 'gossip always feeds the error of compression back'),
+  ],
+  prepare,
+  advise: ({ aggregate, byzantine }) => (aggregate !== 'mean' && byzantine === 0
+    ? [`gossip-averaging.aggregate ${aggregate} assumes no Byzantine neighbours: set gossip-averaging.byzantine to the number to tolerate.`]
+    : []),
+});
+
+export const gossipOptionsOf = (config: ValueMap): GossipOptions => learnerOptionsOf<GossipOptions>(config, gossipAveragingSection.key);

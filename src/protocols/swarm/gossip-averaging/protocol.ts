@@ -1,0 +1,63 @@
+/** Gossip averaging: each node trains a model of its own, and moves it towards those of its neighbours. */
+import * as Schema from 'effect/Schema';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { between, BlobRefSchema, defineMessage, defineProtocol } from '../../define.ts';
+import { learnerMeasures, learnerOutcome, learnerRecords } from '../../learning/learner/observations.ts';
+import { lengthOf } from '../../learning/learner/options.ts';
+import { sometimes } from '../../sometimes.ts';
+import { gossipAveragingSection, gossipOptionsOf } from './options.ts';
+
+/**
+ * The sender's public model after it has trained in `round`: `whole`, or else the receiver's copy named `base`, plus `difference`.
+ * The result is named `name`. The first weights, which all nodes have, are named by the empty text.
+ * `alone` says that all neighbours of the sender are late.
+ */
+export type ModelGossiped = {
+  kind: 'ModelGossiped'; round: number; base: string; name: string; whole: BlobRef | null; difference: BlobRef | null; alone?: true;
+};
+/** The sender has no copy to which differences apply. The next `ModelGossiped` brings a whole model. */
+export type WholeModelWanted = { kind: 'WholeModelWanted' };
+
+export type GossipAveragingMessage = ModelGossiped | WholeModelWanted;
+
+const Name = Schema.String.check(Schema.isMaxLength(40));
+const Alone = Schema.optionalKey(Schema.Literal(true));
+const Vector = Schema.NullOr(BlobRefSchema);
+
+export const gossipAveragingProtocol = defineProtocol({
+  name: 'gossip-averaging',
+  about: 'Nodes exchange models with a few neighbours, and combine them by the mean or a robust rule.',
+  version: 1,
+  transport: 'stream',
+  tolerates: {
+    crash: 'any node: its neighbours wait for it once, and it catches up when it returns',
+    byzantine: 'with a robust rule, `byzantine` neighbours of each node; with the mean, none that sends well-formed models',
+    liars: ['gossip-learner'],
+  },
+  messages: [
+    defineMessage(
+      'ModelGossiped',
+      { round: between(1, 1_000_000), base: Name, name: Name, whole: Vector, difference: Vector, alone: Alone },
+      ['round'],
+      // Top-k of most coordinates is larger than the plain vector, since it names them.
+      { exact: true, largestBlob: (config) => 8 * lengthOf(gossipOptionsOf(config)) + 64 },
+    ),
+    defineMessage('WholeModelWanted', {}),
+  ],
+  records: {
+    ...learnerRecords,
+    'gossip-neighbour-late': 'a neighbour missed the wait, and the node goes on without it',
+    'gossip-model-refused': 'the model of a neighbour was malformed or too old, and why',
+    'gossip-copy-lost': 'a difference does not apply to the copy of a neighbour\'s model, so the node asks for the whole',
+    'gossip-skipped': 'a node had too few models for its rule and kept its own, with the calculation',
+    'gossip-caught-up': 'a node that was far behind took the round and the model of its neighbours',
+  },
+  section: gossipAveragingSection,
+  invariants: [],
+  phrases: [
+    sometimes('a node went on without a late neighbour', 'gossip-neighbour-late'),
+    sometimes('a node caught up with its neighbours', 'gossip-caught-up'),
+  ],
+  measures: learnerMeasures,
+  outcome: learnerOutcome,
+});

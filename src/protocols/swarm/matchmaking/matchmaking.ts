@@ -1,0 +1,77 @@
+/**
+ * Matchmaking: peers that are ready for the same step form a group, without a server. A pure module that a role embeds.
+ *
+ * All peers share one fixed order, and a request only ever goes to an earlier peer or to the asker itself. So requests cannot form a
+ * cycle, and two leaders cannot tie. A leader handles each request when it arrives, also while it has one of its own under way.
+ * hivemind (Ryabinin et al., "Moshpit SGD", 2021) orders peers by times that change, and needs time-outs to break cycles.
+ */
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import { close, hearOffer, hearRequest, release } from './leading.ts';
+import type { MatchmakingMessage, Profile } from './messages.ts';
+import { followRedirection, giveUp, join, repeatOrMoveOn, seek, withdraw } from './seeking.ts';
+import { Turn } from './state.ts';
+import type { Matchmaking, MatchmakingCommand, MatchmakingOutcome, MatchmakingSetup } from './state.ts';
+
+export type MatchmakingInput =
+  /**
+   * The peer is ready for `step`. The search ends with exactly one outcome, unless `seek` or `stop` ends it first. A role that knows
+   * which peers are present names them as `candidates`; otherwise those of the last step are expected.
+   */
+  | { readonly type: 'seek'; readonly step: number; readonly profile: Profile; readonly candidates?: readonly NodeId[] }
+  | { readonly type: 'stop' }
+  /** Pass on messages in every phase of the role: a peer leads others while it computes. */
+  | { readonly type: 'message'; readonly from: NodeId; readonly message: MatchmakingMessage }
+  /** The time `wakeAt` has come. An early one does nothing. */
+  | { readonly type: 'wake' };
+
+export interface MatchmakingStep {
+  readonly state: Matchmaking;
+  readonly commands: readonly MatchmakingCommand[];
+  readonly outcome: MatchmakingOutcome | null;
+}
+
+/** Nothing is saved: a peer that restarts begins here. */
+export function startMatchmaking({ peers }: MatchmakingSetup): Matchmaking {
+  return {
+    leader: peers[0]!, expected: peers, latest: null, searches: 0, search: null,
+    requests: [], closeAt: null, late: [], decisions: 0, decision: null, offerAt: 0,
+  };
+}
+
+/** When the module needs the input `wake`, on the clock of `now`; null if it waits for no time. */
+export function wakeAt({ search, closeAt }: Matchmaking): Micros | null {
+  const repeatAt = search?.repeatAt ?? null;
+  return repeatAt === null || closeAt === null ? (repeatAt ?? closeAt) : Math.min(repeatAt, closeAt);
+}
+
+function hear(turn: Turn, from: NodeId, message: MatchmakingMessage): void {
+  if (!turn.setup.peers.includes(from)) return turn.reject('groupPeerUnknown', from);
+  if (message.kind === 'GroupOffered') return hearOffer(turn, from);
+  if (message.kind === 'GroupAsked') return hearRequest(turn, from, message);
+  if (message.kind === 'GroupWithdrawn') return release(turn, from, message.ticket);
+  const { search } = turn.state;
+  if (search === null || search.asked !== from || search.ticket !== message.ticket) return;
+  if (message.kind === 'GroupPending') turn.set({ search: { ...search, repeats: 0 } });
+  else if (message.kind === 'GroupRedirected') followRedirection(turn, search, message.leader);
+  else if (message.kind === 'GroupFormed') join(turn, search, message);
+  else giveUp(turn, search, message);
+}
+
+function wake(turn: Turn): void {
+  const { search, closeAt } = turn.state;
+  if (closeAt !== null && closeAt <= turn.now) close(turn);
+  if (search !== null && search.repeatAt !== null && search.repeatAt <= turn.now) repeatOrMoveOn(turn, search);
+}
+
+/** `now` is the input's `mono`. */
+export function stepMatchmaking(setup: MatchmakingSetup, state: Matchmaking, input: MatchmakingInput, now: Micros): MatchmakingStep {
+  const turn = new Turn(setup, state, now);
+  if (input.type === 'seek') seek(turn, input.step, input.profile, input.candidates);
+  else if (input.type === 'stop') withdraw(turn);
+  else if (input.type === 'message') hear(turn, input.from, input.message);
+  else wake(turn);
+  // The list grows while it is read.
+  for (const message of turn.own) hear(turn, setup.self, message);
+  return { state: turn.state, commands: turn.commands, outcome: turn.outcome };
+}

@@ -1,0 +1,103 @@
+/** What a peer knows of shared checkpoints, and the turn that collects the consequences of one input. */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { ComputeCommand, RecordCommand, RejectCommand, SaveCommand, SendCommand } from '../../../kernel/contract.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { CheckpointMessage, Offer } from './messages.ts';
+import type { CheckpointOptions } from './options.ts';
+import type { CutInput, GivenShare } from './tasks.ts';
+
+/** A peer's own share of a checkpoint. */
+export type Share = Offer & { readonly manifest: BlobRef; readonly share: BlobRef };
+
+export type Held = Share & {
+  readonly isSaved: boolean;
+  /** The other holders; none after a restart, so that only a newer checkpoint can become complete. */
+  readonly others: readonly NodeId[];
+  /** Those of them that have announced their share. */
+  readonly confirmed: readonly NodeId[];
+  readonly ticksLeft: number;
+};
+
+/** The checkpoint whose shares a peer is fetching. */
+export type Target = {
+  readonly offer: Offer;
+  /** Holders that offered it and have not been asked. */
+  readonly spare: readonly NodeId[];
+  readonly awaited: readonly NodeId[];
+  /** Holders whose time has run out. Their shares still count when they come. */
+  readonly late: readonly NodeId[];
+  readonly isJoining: boolean;
+};
+
+/** A fetch under way. */
+export type Search = {
+  readonly stepMin: number;
+  readonly attempt: number;
+  readonly ticksLeft: number;
+  readonly offers: Readonly<Record<NodeId, readonly Offer[]>>;
+  readonly target: Target | null;
+  /** The shares of one checkpoint. They outlast an attempt. */
+  readonly got: { readonly manifest: BlobRef; readonly shares: readonly GivenShare[] } | null;
+  /** Peers that gave a false share or manifest, and checkpoints that gave no state. */
+  readonly shunned: readonly string[];
+  /** Peers that offered a share and did not give it in time. They may only be slow, so they are still asked. */
+  readonly doubted: readonly NodeId[];
+};
+
+export type Checkpoints = {
+  readonly self: NodeId;
+  /** All other peers that may exist. */
+  readonly peers: readonly NodeId[];
+  readonly options: CheckpointOptions;
+  /** In the order in which they were cut. */
+  readonly held: readonly Held[];
+  /** Shares that were offered lately. They stay in memory, so that a swarm cannot outrun a peer that fetches. */
+  readonly lent: readonly (Share & { readonly ticksLeft: number })[];
+  /** By peer, the last ids that it announced before this peer had cut them. */
+  readonly early: Readonly<Record<NodeId, readonly string[]>>;
+  /** The cut under way, then at most one that waits. */
+  readonly cuts: readonly CutInput[];
+  /** The last step of this peer, and its holders. */
+  readonly last: Omit<CutInput, 'state'> | null;
+  /** By peer, the shares that it was given since the last tick. */
+  readonly served: Readonly<Record<NodeId, number>>;
+  /** Whether this start found a record of a checkpoint that it could not read. */
+  readonly wasDamaged: boolean;
+  /** Numbers the requests for offers. */
+  readonly request: number;
+  readonly search: Search | null;
+};
+
+/** How a fetch ends. `none`: no complete checkpoint is known that is new enough. `lost`: one is, but too few shares are left. */
+export type Fetched =
+  | { readonly type: 'taken'; readonly step: number; readonly state: Value }
+  | { readonly type: 'none' }
+  | { readonly type: 'lost'; readonly step: number; readonly words: string };
+
+export type Turn = {
+  state: Checkpoints;
+  readonly commands: (SendCommand | ComputeCommand | SaveCommand | RecordCommand | RejectCommand)[];
+  fetched: Fetched | null;
+};
+
+export function change(turn: Turn, fields: Partial<Checkpoints>): void {
+  turn.state = { ...turn.state, ...fields };
+}
+
+export function say(turn: Turn, receivers: readonly NodeId[], message: CheckpointMessage): void {
+  for (const to of receivers) turn.commands.push({ type: 'send', to, message });
+}
+
+export function note(turn: Turn, kind: string, data: ValueMap): void {
+  turn.commands.push({ type: 'record', kind, data });
+}
+
+export function refuse(turn: Turn, reason: string, words: string): void {
+  turn.commands.push({ type: 'reject', reason, data: { words } });
+}
+
+export const without = (nodes: readonly NodeId[], ...others: readonly NodeId[]): NodeId[] => nodes.filter((node) => !others.includes(node));
+
+/** The ticks for which a peer waits for shares in its first attempt. */
+export const shareTicksOf = ({ shareTimeout, retryAfter }: CheckpointOptions): number => Math.ceil(shareTimeout / retryAfter);

@@ -1,0 +1,97 @@
+/** How a server admits tickets: a rate limit for each source, the proof, and the replay window. Its state is a fixed set of entries. */
+import type { ActContext } from '../../../crypto/acts.ts';
+import type { KeyPair } from '../../../crypto/noise.ts';
+import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
+import { microsPerSecond } from '../../../kernel/time.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import { unsigned, unsignedAt } from './fields.ts';
+import type { ProfileName } from './profiles.ts';
+import { verifyTicket } from './tickets.ts';
+import type { TicketFault } from './tickets.ts';
+
+export type TicketRate = { readonly perSecond: number; readonly burst: number };
+export type TicketRefusal = TicketFault | 'tooManyTickets' | 'replayedTicket' | 'replayWindowFull';
+
+export interface Presented {
+  readonly profile: ProfileName;
+  readonly ticket: Uint8Array;
+  /** Those who share it share a rate limit: for an IP address, its `sourcePrefix`. */
+  readonly source: string;
+  /** As in `makeTicket`. */
+  readonly wallUs: Micros;
+  /** Of a clock that never goes back. */
+  readonly nowUs: Micros;
+  readonly rate?: TicketRate | undefined;
+}
+
+export const admissionLimits = {
+  rate: { perSecond: 20, burst: 100 },
+  rateBuckets: 1_024,
+  /** Of each hour. */
+  shards: 256,
+  ticketsPerShard: 256,
+  /** The second half of a shard takes tickets only from sources that have fewer in it, so that no single source can fill it. */
+  fairShare: 4,
+} as const;
+
+/** A mark is ten bytes that stand for a ticket, and two for the bucket of its source. */
+const [ticketMarkBytes, markBytes] = [10, 12];
+/** A ticket is valid for three hours, so the two that 1.1 asks a server to remember are too few. */
+const hoursKept = 3;
+
+type Shard = { readonly hour: number; readonly marks: Uint8Array };
+
+/** Hashed with the secret, so that no client can choose its bucket or shard. */
+const hashOf = (vault: ActContext, own: KeyPair, use: number, bytes: Uint8Array): Uint8Array =>
+  vault.primitives.mac('SHA256', own.secret, concatBytes(Uint8Array.of(use), bytes));
+
+/** A token bucket, stored as the time at which it is full again. */
+function takeToken(vault: ActContext, bucket: number, { nowUs, rate = admissionLimits.rate }: Presented): boolean {
+  const handle = `htx/rate/${bucket}`;
+  const tokenUs = Math.ceil(microsPerSecond / rate.perSecond);
+  const refilledUs = Math.max((vault.get(handle) as number | undefined) ?? 0, nowUs) + tokenUs;
+  if (refilledUs - nowUs > rate.burst * tokenUs) return false;
+  vault.put(handle, refilledUs, 'memory');
+  return true;
+}
+
+function spend(vault: ActContext, hash: Uint8Array, hour: number, bucket: number): TicketRefusal | null {
+  const { shards, ticketsPerShard, fairShare } = admissionLimits;
+  const handle = `htx/spent/${hour % hoursKept}/${hash[markBytes]! % shards}`;
+  const shard = vault.get(handle) as Shard | undefined;
+  // The clock went back, to an hour whose marks are gone.
+  if (shard !== undefined && shard.hour > hour) return 'replayedTicket';
+  const marks = shard?.hour === hour ? shard.marks : new Uint8Array(0);
+  const ticket = hash.subarray(0, ticketMarkBytes);
+  let ofSource = 0;
+  for (let at = 0; at < marks.length; at += markBytes) {
+    if (equalBytes(marks.subarray(at, at + ticketMarkBytes), ticket)) return 'replayedTicket';
+    if (unsignedAt(marks, at + ticketMarkBytes, 2) === bucket) ofSource += 1;
+  }
+  if (marks.length / markBytes >= (ofSource < fairShare ? ticketsPerShard : ticketsPerShard / 2)) return 'replayWindowFull';
+  vault.put(handle, { hour, marks: concatBytes(marks, ticket, new Uint8Array(unsigned(bucket, 2))) }, 'memory');
+  return null;
+}
+
+/**
+ * For use in an act. Null admits. The act must return a refusal, and not throw it: that would undo the count of the rate limit.
+ * The limit comes before the X25519 operation, and only tickets that verify are remembered.
+ */
+export function admitTicket(vault: ActContext, own: KeyPair, presented: Presented): TicketRefusal | null {
+  const bucket = unsignedAt(hashOf(vault, own, 0, new TextEncoder().encode(presented.source)), 0, 2) % admissionLimits.rateBuckets;
+  if (!takeToken(vault, bucket, presented)) return 'tooManyTickets';
+  const verified = verifyTicket(vault.primitives, presented.profile, own, presented.ticket, presented.wallUs);
+  return typeof verified === 'string' ? verified : spend(vault, hashOf(vault, own, 1, verified.proof), verified.hour, bucket);
+}
+
+/** The /24 of an IPv4 address or the /56 of an IPv6 address (1.1 §5.2). Any other name is its own prefix. */
+export function sourcePrefix(address: string): string {
+  const network = /^(?:::ffff:)?(\d+\.\d+\.\d+)\.\d+$/iu.exec(address)?.[1];
+  if (network !== undefined) return `${network}.0/24`;
+  const groups = /^([\da-f]*:[\da-f:]*)(?:%.*)?$/iu.exec(address)?.[1];
+  if (groups === undefined) return address;
+  const [head = [], tail = []] = groups.split('::').map((part) => part.split(':').filter((group) => group !== ''));
+  const all = [...head, ...Array.from({ length: 8 - head.length - tail.length }, () => '0'), ...tail];
+  const kept = all.slice(0, 4).map((group, index) => Number.parseInt(group, 16) & (index < 3 ? 0xffff : 0xff00));
+  return `${kept.map((group) => group.toString(16)).join(':')}::/56`;
+}

@@ -1,0 +1,190 @@
+/** What the ends of a tunnel do in their vaults. Keys, HTX connections and content stay there; actors see ciphertext and headers. */
+import { ActRefused, defineAct } from '../../../crypto/acts.ts';
+import type { ActContext, AnyAct } from '../../../crypto/acts.ts';
+import { sha256Pure } from '../../../crypto/digest.ts';
+import { noBytes } from '../../../crypto/noise-cipher.ts';
+import type { KeyPair } from '../../../crypto/noise.ts';
+import { keyBytes } from '../../../crypto/primitives.ts';
+import { scenarioKey } from '../../../crypto/scenario-keys.ts';
+import { concatBytes, fromHex, toHex } from '../../../kernel/bytes.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import { isPrivateRef, privateHandle } from '../../../kernel/vault.ts';
+import type { Handle, PrivateRef } from '../../../kernel/vault.ts';
+import { admitTicket } from '../htx/admission.ts';
+import type { TicketRate } from '../htx/admission.ts';
+import { acceptHtx, dialHtx, driveHtx } from '../htx/in-vault.ts';
+import type { Outcome } from '../htx/in-vault.ts';
+import type { HtxSettings, ProfileName } from '../htx/profiles.ts';
+import { makeTicket, ticketBytes } from '../htx/tickets.ts';
+import { bytesOf, chunksOf } from './messages.ts';
+import { readRecords, writeRecords } from './records.ts';
+import type { TunnelRecord, WireRecord } from './records.ts';
+
+/** A live owner's content is in the vault already; a scenario's is no secret. */
+export type Content = PrivateRef | Uint8Array;
+export type HtxChoice = { readonly profile: ProfileName; readonly settings: Partial<HtxSettings> };
+
+/** What came of one input of a link. */
+export type Exchange = {
+  /** The `chunks` of the messages for the route. */
+  readonly output: readonly (readonly Uint8Array[])[];
+  /** The peer's static key, if the handshake has just ended. */
+  readonly peerKey: string | null;
+  readonly records: readonly TunnelRecord[];
+  /** Why the link cannot go on. */
+  readonly failure: string | null;
+};
+
+type ClientKeys = { readonly own: KeyPair; readonly serverKey: Uint8Array; readonly ticketKey: Uint8Array };
+type ServerKeys = { readonly own: KeyPair; readonly ticket: KeyPair; readonly clients: readonly Uint8Array[] };
+/** The beginning of a record, and the number of records before it. */
+type Unread = { readonly rest: Uint8Array; readonly count: number };
+
+const keysHandle = 'tunnel/keys';
+const connectionHandle = (link: number): Handle => `tunnel/link/${link}`;
+const unreadHandle = (link: number): Handle => `tunnel/unread/${link}`;
+/** The client's first stream carries all records. */
+const stream = 1;
+
+export const digestOf = (bytes: Uint8Array): string => toHex(sha256Pure(bytes).subarray(0, 8));
+/** Of the proof, which is the only part of a ticket that nothing can alter. */
+export const digestOfTicket = (ticket: Uint8Array): string => digestOf(ticket.subarray(ticketBytes - keyBytes, ticketBytes));
+
+function bytesIn(vault: ActContext, content: Content): Uint8Array {
+  const bytes = content instanceof Uint8Array ? content : (isPrivateRef(content) ? vault.get(content.private) : undefined);
+  if (!(bytes instanceof Uint8Array)) throw new ActRefused('unknownContent');
+  return bytes;
+}
+
+function pairOf({ primitives }: ActContext, secret: Uint8Array): KeyPair {
+  if (secret.length !== keyBytes) throw new ActRefused('badKey');
+  return { secret, publicKey: primitives.publicKey(secret) };
+}
+
+type OwnersKeys = { readonly secret: PrivateRef } & (
+  | { readonly serverKey: string; readonly ticketKey: string }
+  | { readonly ticketSecret: PrivateRef; readonly clients: readonly string[] });
+
+export const installKeys = defineAct('tunnel/keys', (given: OwnersKeys, vault): null => {
+  const own = pairOf(vault, bytesIn(vault, given.secret));
+  if ('clients' in given) {
+    const ticket = pairOf(vault, bytesIn(vault, given.ticketSecret));
+    vault.put(keysHandle, { own, ticket, clients: given.clients.map(fromHex) }, 'memory');
+    return null;
+  }
+  const [serverKey, ticketKey] = [fromHex(given.serverKey), fromHex(given.ticketKey)];
+  if ([serverKey, ticketKey].some((key) => vault.primitives.agree(own.secret, key) === undefined)) throw new ActRefused('badKey');
+  vault.put(keysHandle, { own, serverKey, ticketKey }, 'memory');
+  return null;
+});
+
+type Cast = { readonly self: NodeId; readonly server: NodeId; readonly clients: readonly NodeId[] };
+
+/** Insecure keys from the names of a scenario's nodes. */
+export const scenarioKeys = defineAct('tunnel/scenario-keys', ({ self, server, clients }: Cast, vault): null => {
+  if (vault.primitives.isDeployed === true) throw new ActRefused('scenarioIdentity');
+  const named = (name: string): KeyPair => pairOf(vault, scenarioKey(vault.primitives, name));
+  const [own, ticket] = [named(self), named(`the tickets of ${server}`)];
+  const keys: ClientKeys | ServerKeys = self === server
+    ? { own, ticket, clients: clients.map((client) => named(client).publicKey) }
+    : { own, serverKey: named(server).publicKey, ticketKey: ticket.publicKey };
+  vault.put(keysHandle, keys, 'memory');
+  return null;
+});
+
+export const ticketForLink = defineAct('tunnel/ticket', (order: { readonly profile: ProfileName; readonly wallUs: Micros }, vault) => {
+  const ticket = makeTicket(vault, { ...order, ticketKey: (vault.get(keysHandle) as ClientKeys).ticketKey });
+  if (ticket === undefined) throw new ActRefused('badKey');
+  return ticket;
+});
+
+type Caller = {
+  readonly link: number; readonly htx: HtxChoice; readonly ticket: Uint8Array; readonly source: string; readonly rate: TicketRate;
+  readonly wallUs: Micros; readonly nowUs: Micros;
+};
+
+/** Returns the digest of the ticket, or why it is refused. */
+export const admitLink = defineAct('tunnel/admit', ({ link, htx, ...presented }: Caller, vault): Admission => {
+  const { own, ticket, clients } = vault.get(keysHandle) as ServerKeys;
+  const refusal = admitTicket(vault, ticket, { ...presented, profile: htx.profile });
+  if (refusal !== null) return { refusal };
+  acceptHtx(vault, connectionHandle(link), { ...htx, own }, clients);
+  return { ticket: digestOfTicket(presented.ticket) };
+});
+
+export type Admission = { readonly refusal: string } | { readonly ticket: string };
+
+/** Moves the content of data into entries of its own. Undefined if a record is malformed. */
+function recordsIn(vault: ActContext, link: number, data: readonly Uint8Array[]): TunnelRecord[] | undefined {
+  if (data.length === 0) return [];
+  const { rest, count } = (vault.get(unreadHandle(link)) as Unread | undefined) ?? { rest: noBytes, count: 0 };
+  const read = readRecords(concatBytes(rest, ...data));
+  if (read === undefined) return undefined;
+  vault.put(unreadHandle(link), { rest: read.rest, count: count + read.records.length }, 'memory');
+  return read.records.map((record, index) => {
+    if (record.type !== 'data') return record;
+    const handle = privateHandle(`tunnel/in/${link}/${count + index}`);
+    vault.put(handle, record.content, 'memory');
+    return { type: 'data', seq: record.seq, flow: record.flow, handle, bytes: record.content.length };
+  });
+}
+
+function exchangeOf(vault: ActContext, link: number, outcomes: readonly Outcome[]): Exchange {
+  const events = outcomes.flatMap((outcome) => outcome.events);
+  const data = events.filter((event) => event.type === 'data');
+  const records = data.every((event) => event.stream === stream) ? recordsIn(vault, link, data.map(({ bytes }) => bytes)) : undefined;
+  const peerKey = events.find((event) => event.type === 'open')?.peerKey;
+  const closed = events.find((event) => event.type === 'closed')?.reason ?? outcomes.find(({ refusal }) => refusal !== null)?.refusal;
+  return {
+    output: chunksOf(concatBytes(...outcomes.map(({ bytes }) => bytes))),
+    peerKey: peerKey === undefined ? null : toHex(peerKey),
+    records: [...(records ?? []), ...events.filter(({ type }) => type === 'pong').map(() => ({ type: 'echo' } as const))],
+    failure: closed ?? (records === undefined ? 'malformedRecord' : null),
+  };
+}
+
+export const dialLink = defineAct('tunnel/dial', ({ link, htx }: { readonly link: number; readonly htx: HtxChoice }, vault): Exchange => {
+  const { own, serverKey } = vault.get(keysHandle) as ClientKeys;
+  return exchangeOf(vault, link, [dialHtx(vault, connectionHandle(link), { ...htx, own }, serverKey)]);
+});
+
+type OnLink = { readonly link: number; readonly nowUs: Micros };
+
+export const receiveBytes = defineAct('tunnel/receive', ({ link, nowUs, chunks }: OnLink & { chunks: readonly Uint8Array[] }, vault) =>
+  exchangeOf(vault, link, [driveHtx(vault, connectionHandle(link), nowUs, { type: 'receive', bytes: bytesOf(chunks) })]));
+
+/** A probe is a PING of HTX, so flow control does not hold it back. */
+export const sendRecords = defineAct('tunnel/send', ({ link, nowUs, records }: OnLink & { records: readonly TunnelRecord[] }, vault) => {
+  const wire = records.flatMap((record): WireRecord[] => {
+    if (record.type === 'probe' || record.type === 'echo') return [];
+    if (record.type !== 'data') return [record];
+    return [{ type: 'data', seq: record.seq, flow: record.flow, content: bytesIn(vault, { private: record.handle }) }];
+  });
+  const handle = connectionHandle(link);
+  return exchangeOf(vault, link, [
+    ...(wire.length < records.length ? [driveHtx(vault, handle, nowUs, { type: 'ping', token: 0 })] : []),
+    ...(wire.length > 0 ? [driveHtx(vault, handle, nowUs, { type: 'write', stream, bytes: writeRecords(wire) })] : []),
+  ]);
+});
+
+export const dropLink = defineAct('tunnel/drop', ({ link }: { readonly link: number }, vault): null => {
+  vault.forget(connectionHandle(link));
+  vault.forget(unreadHandle(link));
+  return null;
+});
+
+/** Keeps content until it is acknowledged. */
+export const keepContent = defineAct('tunnel/keep', (given: { content: Content; bytes: number; handle: Handle }, vault): null => {
+  const content = bytesIn(vault, given.content);
+  if (content.length !== given.bytes) throw new ActRefused('wrongLength');
+  vault.put(given.handle, content, 'memory');
+  return null;
+});
+
+/** For the workloads of scenarios only: a digest tells of its content. */
+export const digestContents = defineAct('tunnel/digests', ({ contents }: { readonly contents: readonly PrivateRef[] }, vault): string[] =>
+  contents.map((content) => digestOf(bytesIn(vault, content))));
+
+export const tunnelActs: readonly AnyAct[] =
+  [installKeys, scenarioKeys, ticketForLink, admitLink, dialLink, receiveBytes, sendRecords, dropLink, keepContent, digestContents];

@@ -1,0 +1,37 @@
+/**
+ * What an end of a tunnel and a route say to each other. A route is an ordered pipe of bytes that knows nothing of its content.
+ *
+ * A link is one connection over a route. The side that sends `Open` numbers it, and never uses the number again. The client sends `Open`
+ * to the route, and the route sends `Open` to the server. The server alone judges the ticket; its answer travels back the same way.
+ */
+import * as Schema from 'effect/Schema';
+import { concatBytes } from '../../../kernel/bytes.ts';
+import { limits } from '../../../kernel/limits.ts';
+import { CountSchema, listOf } from '../../define.ts';
+
+const chunkBytes = limits.inlineValueBytesMax;
+const chunksMax = 48;
+const Chunk = Schema.Uint8Array.check(Schema.isMaxLength(chunkBytes));
+
+export const routeMessages = {
+  Open: { link: CountSchema, ticket: Chunk },
+  Opened: { link: CountSchema },
+  /** It gives no reason, so that a prober learns nothing. */
+  Refused: { link: CountSchema },
+  /** Only after `Opened`. A route may cut and join the bytes as it likes. */
+  Bytes: { link: CountSchema, chunks: listOf(Chunk, chunksMax) },
+  /** From either side, at any time. It has no answer. */
+  Close: { link: CountSchema },
+};
+
+/** The `chunks` of as many `Bytes` as these bytes need. */
+export function chunksOf(bytes: Uint8Array): Uint8Array[][] {
+  const messages: Uint8Array[][] = [];
+  for (let at = 0; at < bytes.length; at += chunkBytes) {
+    if (at % (chunkBytes * chunksMax) === 0) messages.push([]);
+    messages.at(-1)!.push(bytes.slice(at, at + chunkBytes));
+  }
+  return messages;
+}
+
+export const bytesOf = (chunks: readonly Uint8Array[]): Uint8Array => concatBytes(...chunks);

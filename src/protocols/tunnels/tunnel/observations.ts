@@ -1,0 +1,55 @@
+/** What the ends of a tunnel observe. Those marked "workload" are never made for a live owner. */
+import * as Schema from 'effect/Schema';
+import { CountSchema as Count } from '../../define.ts';
+import type { Measure } from '../../define.ts';
+import { policies, Route } from './options.ts';
+
+const { Finite, String: Text } = Schema;
+/** `writer` is `client` or `server`. */
+const direction = { session: Text, flow: Count, writer: Text };
+
+export const tunnelObservations = {
+  'tunnel-client-started': {
+    policy: Schema.Literals(policies), routes: Schema.Array(Schema.toType(Route)), privacyFloor: Count, lowBattery: Finite, dwellUs: Count,
+  },
+  'tunnel-server-started': {},
+  'tunnel-link-dialled': { route: Text },
+  /** Its handshake is done, or it answers again. */
+  'tunnel-link-ready': { route: Text },
+  'tunnel-link-silent': { route: Text },
+  'tunnel-link-closed': { route: Text, reason: Text },
+  /** `why` is `first`, `better`, `silence` or `closed`. */
+  'tunnel-moved': { from: Schema.NullOr(Text), to: Text, why: Text, silentUs: Count, battery: Finite },
+  /** A move after a failure. The time counts from the last probe that the former route answered. */
+  'tunnel-failed-over': { ms: Finite },
+  'tunnel-session-ended': { session: Text, reason: Text },
+  /** Workload: a client's account, once a second. `bytes` are in the order of its routes. */
+  'tunnel-account': { battery: Finite, joules: Finite, cost: Finite, bytes: Schema.Array(Count) },
+  'tunnel-battery-empty': { policy: Text, seconds: Finite },
+  /** Workload: digests of tickets. */
+  'tunnel-ticket-made': { ticket: Text },
+  'tunnel-ticket-admitted': { ticket: Text },
+  /** Something from outside was refused; the same reason is counted as rejected. */
+  'tunnel-refused': { reason: Text },
+  /** Workload: the digest of a message, or `end`. */
+  'tunnel-written': { ...direction, content: Text },
+  'tunnel-read': { ...direction, content: Text },
+  /** Workload: a client has read all its flows to their ends. */
+  'tunnel-workload-done': {},
+  /** Workload: what a session holds at a tick, against its limits. */
+  'tunnel-held': { unacknowledged: Count, unacknowledgedMax: Count, mostUnread: Count },
+};
+
+export type TunnelObserved<Kind extends keyof typeof tunnelObservations> = Schema.Struct<(typeof tunnelObservations)[Kind]>['Type'];
+
+export const tunnelMeasures: readonly Measure[] = [
+  {
+    name: 'fail-over-time', kind: 'tunnel-failed-over', field: 'ms', unit: 'ms', bounds: { min: 0 }, summary: 'largest',
+    about: 'The milliseconds from the last answered probe of a route that failed to the move of its session.',
+  },
+  {
+    name: 'tunnel-cost', kind: 'tunnel-account', field: 'cost', summary: 'largest',
+    about: 'What a client has paid for its routes, in the currency of costPerMb.',
+  },
+  { name: 'tunnel-energy', kind: 'tunnel-account', field: 'joules', unit: 'J', summary: 'largest', about: 'The joules used by a client.' },
+];

@@ -1,0 +1,147 @@
+/**
+ * Changes the files of a deployment's folder, and keeps the record of what `orrery deploy` wrote there.
+ *
+ * All conflicts are found before the first write. While files are written, the record lists both their old and
+ * their new versions, so the command can be repeated after a kill or a full disk.
+ */
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import * as Option from 'effect/Option';
+import * as Schema from 'effect/Schema';
+import { decide, digestOf, textOf, Version, versionOf } from '../deploy/edited-files.ts';
+import type { Content } from '../deploy/edited-files.ts';
+import { withKeptSettings } from '../deploy/kept-settings.ts';
+import { KeyHistory } from '../deploy/site-keys.ts';
+import { counted, printable } from '../kernel/plain-words.ts';
+import { keepFileOutOfGit } from '../platform/git-ignore.ts';
+import { orRefuse } from '../platform/refused.ts';
+import { createFile, replaceFile } from '../platform/whole-file.ts';
+import { tokenFile } from '../live/service/key-files.ts';
+import { CommandRefused } from './command-refused.ts';
+
+export const recordName = '.orrery-deploy.json';
+
+const DeploymentRecord = Schema.Struct({
+  format: Schema.Literal(1),
+  /** Whether the folder held a deployment before it had a record. */
+  hasUnrecordedFiles: Schema.Boolean,
+  files: Schema.Record(Schema.String, Schema.Array(Version)),
+  keys: Schema.optionalKey(KeyHistory),
+});
+export type DeploymentRecord = typeof DeploymentRecord.Type;
+
+/** The bytes of a file; undefined if there is none. */
+export function contentOf(file: string): Buffer | undefined {
+  const stats = orRefuse('read', file, () => statSync(file, { throwIfNoEntry: false }));
+  if (stats === undefined) return undefined;
+  if (!stats.isFile()) throw new CommandRefused(`${file} is no file: move it away, or name another folder`);
+  return orRefuse('read', file, () => readFileSync(file));
+}
+
+const readmeStart = /^A (?:live network|hunt) of /mu;
+
+/** The roster of the containers, and those of the machines. */
+export function rosterNamesIn(folder: string): string[] {
+  const machines = existsSync(folder) ? readdirSync(folder) : [];
+  return ['roster.json', ...machines.map((machine) => `${machine}/roster.json`)]
+    .filter((name) => existsSync(join(folder, name)));
+}
+
+export function readRecord(folder: string): DeploymentRecord {
+  const file = join(folder, recordName);
+  const content = contentOf(file);
+  if (content === undefined) {
+    const hasReadme = readmeStart.test(textOf(contentOf(join(folder, 'README.txt')) ?? ''));
+    const hasUnrecordedFiles = hasReadme || (existsSync(join(folder, 'keys')) && rosterNamesIn(folder).length > 0);
+    return { format: 1, hasUnrecordedFiles, files: {} };
+  }
+  const record = Schema.decodeUnknownOption(Schema.fromJsonString(DeploymentRecord))(textOf(content));
+  if (Option.isSome(record)) return record.value;
+  throw new CommandRefused(`${file} is damaged, or of a later Orrery: remove it, and deploy again`);
+}
+
+/** Keeps the earlier content of a file beside it, and gives the copy's path. */
+export function keepCopy(file: string, content: Content, mode: number = 0o666): string {
+  const copy = `${file}.${digestOf(content).slice(0, 6)}.old`;
+  if (mode === 0o600) keepFileOutOfGit(copy);
+  if (contentOf(copy) === undefined) createFile(copy, content, { mode, flush: true });
+  return copy;
+}
+
+interface Change {
+  readonly name: string;
+  readonly content: Content;
+  readonly found: Content | undefined;
+  /** The record does not say whether the file was edited, so a copy of it is kept. */
+  readonly isUnrecorded: boolean;
+  readonly kept: readonly string[];
+}
+
+/** Each generated file that begins with a comment has always had that comment. A scenario's comments are the user's. */
+function looksGenerated(name: string, found: Content, wanted: Content): boolean {
+  if (name === 'README.txt') return readmeStart.test(textOf(found));
+  const heading = typeof wanted === 'string' ? /^#.*/u.exec(wanted)?.[0] : undefined;
+  return heading === undefined || /^(?:scenario|node)\.yaml$/u.test(basename(name)) || textOf(found).includes(heading);
+}
+
+/** What happens to a file, or why it cannot be written. */
+function changeOf(folder: string, record: DeploymentRecord, name: string, wanted: Content): Change | string {
+  const found = contentOf(join(folder, name));
+  const change = { name, found, content: wanted, isUnrecorded: false, kept: [] };
+  if (found === undefined) return change;
+  const versions = record.files[name] ?? [];
+  if (versions.length === 0 && record.hasUnrecordedFiles && looksGenerated(name, found, wanted)) {
+    const merged = typeof wanted === 'string'
+      ? withKeptSettings(new Map([[name, wanted]]), folder, () => textOf(found))
+      : undefined;
+    return { ...change, content: merged?.files.get(name) ?? wanted, isUnrecorded: true };
+  }
+  const decision = decide(name, found, wanted, versions);
+  if (decision.kind === 'conflict') return `${join(folder, name)} ${decision.why}`;
+  return { ...change, content: decision.content, kept: decision.kept };
+}
+
+const conflictsNamedMax = 5;
+const andOthers = ({ length }: readonly unknown[]): string =>
+  (length === 1 ? '' : ` and ${counted(length - 1, 'other file')}`);
+
+function changesOf(folder: string, record: DeploymentRecord, files: ReadonlyMap<string, Content>): Change[] {
+  const outcomes = [...files].map(([name, wanted]) => changeOf(folder, record, name, wanted));
+  const conflicts = outcomes.filter((outcome) => typeof outcome === 'string');
+  if (conflicts.length === 0) return outcomes.filter((outcome) => typeof outcome !== 'string');
+  const more = conflicts.length > conflictsNamedMax ? [`${conflicts.length - conflictsNamedMax} more files too`] : [];
+  const advice = 'Nothing was changed: move such files away, deploy and repeat your edits, or name another --out';
+  throw new CommandRefused(`${[...conflicts.slice(0, conflictsNamedMax), ...more].join('; ')}. ${advice}`);
+}
+
+/** Writes the files, and gives lines for the user. `writeSecrets` runs first, once no conflict can stop the command. */
+export function changeFolder(
+  folder: string, record: DeploymentRecord, files: ReadonlyMap<string, Content>, writeSecrets: () => void = () => {},
+): string[] {
+  const changes = changesOf(folder, record, files);
+  const [during, after] = [{ ...record.files }, { ...record.files }];
+  for (const { name, content, isUnrecorded } of changes) {
+    const version = versionOf(name, files.get(name) ?? content);
+    after[name] = [version];
+    if (!isUnrecorded) {
+      during[name] = [...(during[name] ?? []).filter(({ digest }) => digest !== version.digest), version];
+    }
+  }
+  const save = (versions: DeploymentRecord['files']): void =>
+    replaceFile(join(folder, recordName), `${JSON.stringify({ ...record, files: versions })}\n`, { flush: true });
+  save(during);
+  writeSecrets();
+  const copies: string[] = [];
+  for (const { name, content, found, isUnrecorded } of changes) {
+    if (found !== undefined && digestOf(found) === digestOf(content)) continue;
+    const options = basename(name) === tokenFile ? { mode: 0o600 } : {};
+    if (found !== undefined && isUnrecorded) copies.push(keepCopy(join(folder, name), found, options.mode));
+    replaceFile(join(folder, name), content, options);
+  }
+  save(after);
+  const edited = Map.groupBy(changes.filter(({ kept }) => kept.length > 0), ({ kept }) => printable(kept.join(', ')));
+  const lines = [...edited].map(([kept, all]) => `Kept ${kept} in ${join(folder, all[0]!.name)}${andOthers(all)}.`);
+  if (copies.length === 0) return lines;
+  const kept = `What was replaced is in ${copies[0]}${andOthers(copies)}: repeat any edits of yours.`;
+  return [...lines, `${folder} had no record of what orrery deploy wrote. ${kept}`];
+}

@@ -1,2 +1,0 @@
-/** What users are told about every carrier, with every shaping. test/tunnel/disguise holds it against the recordings. */
-export const carrierLabel = 'recognisable by the sizes and times of its packets';

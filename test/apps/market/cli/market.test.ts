@@ -1,0 +1,78 @@
+/** The verbs of `orrery market`. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { exitCodes } from '../../../../src/terminal/exit-codes.ts';
+import { drawDigits } from '../../../../src/ml/data/digits.ts';
+import { makeJob } from '../../../../src/protocols/market/work-proof/kinds.ts';
+import { orreryHere } from '../../../support/orrery-here.ts';
+import { temporaryFolder } from '../../../support/temporary-folder.ts';
+
+const parameters = `{ market: {
+  auditRateBps: 2500, segments: 4, samples: 4, panel: 2, stakeBps: 60000, auditPayBps: 500, baseFee: 8, gasPerUnit: 1000000 } }`;
+
+function market(words: string, ledger = parameters): ReturnType<typeof orreryHere> {
+  const folder = temporaryFolder();
+  const scenario = `name: net\nnodes: { validator: 4 }\nledger: ${ledger}\nexpect: [{ sometimes: a transfer was finalized }]\n`;
+  writeFileSync(join(folder, 'net.yaml'), scenario);
+  const [verb, ...flags] = words.split(' ');
+  return orreryHere(['market', verb!, 'net.yaml', ...flags], { folder });
+}
+
+test('the estimate of a kind has the gas of the real job', async () => {
+  const { stepGas } = makeJob('softmax', { seed: 1, data: drawDigits(1, 32, 1).train, batch: 32 }).work;
+  const { stdout } = await market('estimate --kind softmax --batch 32 --steps 10 --json');
+  expect(JSON.parse(stdout)).toMatchObject({ stepGas, gas: 10 * stepGas, reward: 10 });
+});
+
+test('the estimate of any contract, in words', async () => {
+  const { stdout, exitCode } = await market('estimate --step-gas 250000 --steps 100 --reward 5000 --base-fee 80 --wait 1');
+  expect(exitCode).toBe(0);
+  expect(stdout).toContain('25,000,000 gas in 25 units');
+  expect(stdout).toMatch(/base fee, burned +2,000 \(80 a unit\) +2,250 \(90 a unit\)\ntotal, without transaction fees +7,500 +7,750/u);
+  expect(stdout).toContain('pays 5,000 and locks a stake of 30,000');
+});
+
+const estimated = async (...words: string[]) => (await orreryHere(['market', 'estimate', ...words], { folder: temporaryFolder() })).stdout;
+
+test('the estimate is of the scenario\'s own job, and a flag replaces one of its values', async () => {
+  const { stepGas } = makeJob('softmax', { seed: 1, data: drawDigits(1, 32, 1).train, batch: 32 }).work;
+  expect(JSON.parse(await estimated('lazy-workers', '--json'))).toMatchObject({
+    kind: 'softmax', layers: [784, 10], batch: 32, steps: 128, stepGas, reward: 100 * Math.ceil((128 * stepGas) / 100_000), warnings: [],
+  });
+  expect(await estimated('lazy-workers', '--kind', 'mlp')).toMatch(/^An mlp of 784-64-10 with batches of 32\.\n128 steps/u);
+  expect(JSON.parse(await estimated('marketplace', '--steps', '8', '--json')))
+    .toMatchObject({ kind: 'surrogate', stepGas: 10_000_000, reward: 8 * 400 });
+});
+
+test.each([[30_000, 0], [29_999, 1], [5_000, 2]])('a balance of %i brings %i warnings', async (balance, count) => {
+  const { stdout } = await market(`estimate --step-gas 250000 --steps 100 --reward 5000 --set ledger.balance=${balance}`);
+  expect(stdout.match(/exceeds ledger\.balance/gu) ?? []).toHaveLength(count);
+});
+
+test('large amounts stay exact in JSON', async () => {
+  const { stdout } = await market('estimate --kind surrogate --steps 1 --reward 100000000000000000001 --json');
+  expect(JSON.parse(stdout).lease.stake).toBe('600000000000000000006');
+});
+
+test.each([
+  ['--steps 0', '--steps is 0'], ['--reward 5', 'raise --reward to 1000'], ['--step-gas 2000000000', 'stepGasMax'],
+  ['--steps 1000000', 'split the job'], ['--hidden 500', 'choose a smaller batch or model'], ['--wait 100000', '2^256'],
+  ['--step-gas 5 --kind mlp', 'cannot be used with'], ['--set ledger.market.panel=0', 'panel'],
+])('estimate %s is refused', async (flags, words) => {
+  const { exitCode, stderr, stdout } = await market(`estimate ${flags}`);
+  expect([exitCode, stdout]).toEqual([exitCodes.invalid, '']);
+  expect(stderr).toContain(words);
+});
+
+test('deterrence passes where cheating is a loss, and else fails with a remedy that passes', async () => {
+  expect(await market('deterrence')).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('Cheating is a loss.') });
+  const rare = 'deterrence --set ledger.market.auditRateBps=100';
+  expect(await market(rare)).toMatchObject({ exitCode: exitCodes.fail, stdout: expect.stringContaining('Cheating would pay') });
+  const { stakeBpsMin } = JSON.parse((await market(`${rare} --json`)).stdout);
+  expect((await market(`${rare} --set ledger.market.stakeBps=${stakeBpsMin}`)).exitCode).toBe(0);
+});
+
+test('a scenario without a market is refused', async () => {
+  expect((await market('deterrence', '{}')).stderr).toContain('net.yaml has no market');
+});

@@ -1,0 +1,13 @@
+import { describe } from 'vitest';
+import { carrierNames } from '../../../../src/apps/tunnels/carriers/carrier.ts';
+import { testContract, testSlowContract } from './contract.ts';
+
+describe.each(carrierNames)('%s', (carrier) => {
+  if (carrier === 'h3') testContract(carrier);
+  testSlowContract(carrier);
+});
+
+describe.each([['h2', 'chrome'], ['http1', 'firefox'], ['sse', 'firefox']] as const)('%s like %s', (carrier, looksLike) => {
+  testContract(carrier, { looksLike });
+  testSlowContract(carrier, { looksLike });
+});

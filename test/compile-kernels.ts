@@ -1,5 +1,0 @@
-/** `npm run assembly`: compiles anew what is written in AssemblyScript. */
-import { writeFileSync } from 'node:fs';
-import { assemblyModules, compiledText } from './support/compiled-kernels.ts';
-
-for (const one of assemblyModules) writeFileSync(one.file, await compiledText(one));

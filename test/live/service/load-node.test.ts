@@ -1,0 +1,42 @@
+/** The id of a network, which the logs and traces of all its nodes have in common. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { systems } from '../../../src/actors/systems.ts';
+import { ed25519Node } from '../../../src/platform/ed25519.ts';
+import { loadNode } from '../../../src/live/service/load-node.ts';
+import { readNodeConfiguration } from '../../../src/live/service/node-configuration.ts';
+import { nodeIdsOf, rosterText } from '../../../src/live/service/roster.ts';
+import { secretOf } from '../../support/live-nodes.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+
+const network = `name: small
+nodes: { bootstrap: 1, aggregator: 1, worker: 1, client: 1 }
+training: { model: bowl, dimensions: 8 }
+expect: [{ sometimes: the committee took a checkpoint }]
+`;
+
+/** The id that the bootstrap of a network has for it. Anybody can work out the keys. */
+async function idOf(scenario: string): Promise<string> {
+  const folder = temporaryFolder();
+  const peers = nodeIdsOf({ bootstrap: [0], aggregator: [0], worker: [0], client: [0] })
+    .map((id) => ({ id, publicKey: ed25519Node.signerOf(secretOf(id)).publicKey, addresses: [] }));
+  const [file, roster, data] = ['small.yaml', 'roster.json', 'data'].map((name) => join(folder, name)) as [string, string, string];
+  const flags = { id: 'bootstrap-00', scenario: file, roster, data };
+  writeFileSync(roster, rosterText(peers));
+  writeFileSync(file, scenario);
+  const read = await readNodeConfiguration({ file: undefined, flags, environment: {}, hostname: '' });
+  if (read.kind === 'refused') throw new Error(JSON.stringify(read.problems));
+  const loaded = await loadNode(read.configuration, { systems, dataFolders: undefined });
+  if (loaded.kind === 'refused') throw new Error(JSON.stringify(loaded.problems));
+  return loaded.node.run;
+}
+
+it('is the same for every Orrery, so that it outlasts an upgrade from node to node', async () => {
+  // Whoever has to change this cuts the logs and traces of every network that is being upgraded in two.
+  expect(await idOf(network)).toBe('dafb8811e97d');
+});
+
+it('is another one for another scenario', async () => {
+  expect(await idOf(`${network}seed: 2\n`)).not.toBe(await idOf(network));
+});

@@ -1,0 +1,26 @@
+/** How far real language models are from `transformers` in each precision, on 192 tokens. ORRERY_TEST_MODELS names their folder. */
+import { join } from 'node:path';
+import { precisions } from '../../src/ml/transformer/shape.ts';
+import { openModel } from '../../src/scenario/language-models/open-model.ts';
+import { agreementOf, realModels, referenceOf } from '../../test/support/reference-logits.ts';
+import type { Figure } from './figure.ts';
+import { spreadOf } from './spread.ts';
+
+export async function languageAccuracyFigures(): Promise<readonly Figure[]> {
+  const folder = process.env['ORRERY_TEST_MODELS'];
+  if (folder === undefined) throw new Error(`ORRERY_TEST_MODELS must name a folder that has ${realModels.join(' and ')}`);
+  const figures: Figure[] = [];
+  const add = (what: string, digits: number, value: number): void => {
+    figures.push({ name: 'language-accuracy', what, unit: '', digits, spread: spreadOf([value]) });
+  };
+  for (const name of realModels) {
+    const [model, reference] = [await openModel(join(folder, name), { environment: {} }), referenceOf(name)];
+    add(`${name}, perplexity in transformers`, 3, reference.perplexity);
+    for (const precision of precisions) {
+      const { largestError, perplexity } = await agreementOf(model, precision, reference);
+      add(`${name}, perplexity in ${precision}`, 3, perplexity);
+      add(`${name}, largest logit error in ${precision}`, 5, largestError);
+    }
+  }
+  return figures;
+}

@@ -1,0 +1,10 @@
+# yaml-language-server: $schema=../../../scenario.schema.json
+name: consensus
+about: Validators on links of one latency make blocks as fast as they can.
+draws: 2
+nodes: { validator: 4 }
+simplex: { emptyBlockAfter: 0ms }
+network: { latency: 20ms }
+limits: { virtualTime: 8s }
+expect:
+  - sometimes: block-finalized

@@ -1,0 +1,120 @@
+/** The catalogue of events: every version of each kind of observation that has a schema, and the page that lists them. */
+import { isDeepStrictEqual } from 'node:util';
+import * as Schema from 'effect/Schema';
+import * as fc from 'fast-check';
+import { systems } from '../../src/actors/systems.ts';
+import { toHex } from '../../src/kernel/bytes.ts';
+import { encode } from '../../src/kernel/codec.ts';
+import type { ValueMap } from '../../src/kernel/codec.ts';
+import { describeValues, opened } from '../../src/live/node/control/json-schemas.ts';
+import { jsonOf } from '../../src/platform/json-value.ts';
+import { valuesOf } from '../../src/testing/schema-arbitrary.ts';
+import { textIn } from './descriptions.ts';
+import type { JsonSchema } from './descriptions.ts';
+
+export const catalogueFile = 'schemas/events.v1.json';
+export const cataloguePage = 'docs/reference/events.md';
+
+export interface EventKind {
+  readonly name: string;
+  readonly protocol: string;
+  readonly about: string;
+  readonly schema: Schema.Struct<Schema.Struct.Fields>;
+}
+
+export interface EventVersion {
+  readonly name: string;
+  readonly version: number;
+  /** The commit at which it was frozen. */
+  readonly since: string;
+  readonly schema: JsonSchema;
+  /** One value of the schema in JSON, and its canonical bytes in hexadecimal. */
+  readonly golden: { readonly data: unknown; readonly bytes: string };
+}
+
+export const frozenVersions = (): EventVersion[] => (JSON.parse(textIn(catalogueFile)) as { events: EventVersion[] }).events;
+
+export function currentKinds(): EventKind[] {
+  const protocols = new Set(systems.flatMap(({ roles }) => roles).flatMap((role) => role.protocols));
+  return [...protocols].flatMap(({ name: protocol, records, recordFields = {} }) =>
+    Object.entries(recordFields).map(([name, fields]) => ({ name, protocol, about: records[name]!, schema: Schema.Struct(fields) })));
+}
+
+/** Without descriptions and with sorted lists of names, so that neither wording nor order makes a version. */
+function jsonSchemaOf({ name, schema }: EventKind): JsonSchema {
+  const { schemas, components } = opened(describeValues({ schema }));
+  if (Object.keys(components).length > 0) throw new Error(`the fields of ${name} must not have identifiers`);
+  return JSON.parse(JSON.stringify(schemas['schema']), (key, part: unknown) => {
+    if ((key === 'required' || key === 'enum') && Array.isArray(part)) return part.toSorted();
+    return (key === 'description' || key === 'title') && typeof part === 'string' ? undefined : part;
+  }) as JsonSchema;
+}
+
+export const latestOf = (versions: readonly EventVersion[], name: string): EventVersion | undefined =>
+  versions.findLast((one) => one.name === name);
+
+/** The fullest of a few drawn values. */
+function goldenOf({ schema }: EventKind): EventVersion['golden'] {
+  const gapsIn = (value: unknown): number => JSON.stringify(value).match(/null|\[\]|""/gu)?.length ?? 0;
+  const [data] = fc.sample(valuesOf(schema), { seed: 1, numRuns: 16 }).toSorted((a, b) => gapsIn(a) - gapsIn(b)) as ValueMap[];
+  return { data: jsonOf(data!), bytes: toHex(encode(data!)) };
+}
+
+/** Adds new kinds, and a version of each changed kind that `raised` names. It never changes or removes a version. */
+export function extendCatalogue(
+  frozen: readonly EventVersion[], kinds: readonly EventKind[], raised: readonly string[], since: string,
+): { versions: EventVersion[]; refusals: string[] } {
+  const versions = [...frozen];
+  const gone = new Set([...frozen.map(({ name }) => name), ...raised].filter((name) => !kinds.some((kind) => kind.name === name)));
+  const refusals = [...gone].map((name) => `no protocol has a schema of the event ${name}`);
+  for (const kind of kinds) {
+    const [{ name }, schema, latest] = [kind, jsonSchemaOf(kind), latestOf(frozen, kind.name)];
+    if (isDeepStrictEqual(schema, latest?.schema)) continue;
+    if (latest === undefined || raised.includes(name)) {
+      versions.push({ name, version: (latest?.version ?? 0) + 1, since, schema, golden: goldenOf(kind) });
+    } else {
+      refusals.push(`the event ${name} differs from its version ${latest.version}: run \`npm run freeze -- --new-version ${name}\``);
+    }
+  }
+  return { versions, refusals };
+}
+
+function typeWords(schema: JsonSchema): string {
+  const { anyOf, enum: values, type, items, properties, pattern } = schema;
+  if (anyOf) return anyOf.map(typeWords).join(' or ').replace('integer or bytes', 'amount');
+  if (values) return values.join('/');
+  if (items) return `list of ${typeWords(items)}`;
+  if (properties) return '$bytes' in properties ? 'bytes' : `{ ${fieldWords(schema)} }`;
+  return pattern === '^[0-9a-f]{64}$' ? 'hex32' : (type ?? 'any');
+}
+
+/** Fields of the same type stand together. */
+function fieldWords({ properties = {}, required = [] }: JsonSchema): string {
+  const groups = new Map<string, string[]>();
+  for (const [name, field] of Object.entries(properties)) {
+    groups.set(typeWords(field), [...groups.get(typeWords(field)) ?? [], `\`${name}${required.includes(name) ? '' : '?'}\``]);
+  }
+  return [...groups].map(([type, names]) => `${names.join(', ')}: ${type}`).join('; ');
+}
+
+const head = `# Events
+
+\`npm run freeze\` generates this page. It lists the observations that have a schema: the events of [the ledger](../systems/chain/ledger.md) and
+[the market](../systems/market/README.md), and those of tunnels. \`orrery export --format jsonl\` writes a run's observations.
+[schemas/events.v1.json](../../schemas/events.v1.json) has each version's JSON Schema, with one value and its canonical CBOR bytes.
+
+Ignore the kinds and fields that you do not know. A version never changes: any change of a schema makes the next one.
+An event does not carry its version, so go by the release that recorded it.
+*Since* is the commit at which the version was frozen.
+
+*hex32* is a digest or an account, in 64 hexadecimal digits. An *amount* is an integer, or 32 bytes in big-endian order from 2^53 on.
+`;
+
+export function pageOf(versions: readonly EventVersion[], kinds: readonly EventKind[]): string {
+  const rowsOf = ({ name, about }: EventKind): string[] => versions.filter((one) => one.name === name).map(({ version, since, schema }) =>
+    `| \`${name}\` | ${version} | ${since} | ${about.startsWith('an observation of ') ? '' : about} | ${fieldWords(schema)} |\n`);
+  const sections = [...new Set(kinds.map(({ protocol }) => protocol))].map((protocol) =>
+    `## ${protocol}\n\n| event | version | since | meaning | fields |\n|---|---|---|---|---|\n`
+    + kinds.filter((kind) => kind.protocol === protocol).flatMap(rowsOf).join(''));
+  return [head, ...sections].join('\n');
+}

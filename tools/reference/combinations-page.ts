@@ -1,0 +1,40 @@
+/** Writes docs/reference/combinations.md. */
+import { labelOf, learningOptions, refusals, ways } from './learning-options.ts';
+
+const row = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
+const table = (heads: readonly string[], rows: readonly string[][]): string =>
+  [row(heads), `|${'---|'.repeat(heads.length)}`, ...rows.map(row)].join('\n');
+
+function optionsTable(): string {
+  const groups = Map.groupBy(learningOptions, (option) => `${option.key} ${option.ways.join()}`);
+  return table(['key', 'values', ...ways.map(labelOf)], [...groups.values()].map((options) => {
+    const { key, ways: taking } = options[0]!;
+    const values = options.map(({ name }) => (name === key ? 'any' : labelOf(name)));
+    return [labelOf(key), values.join(', '), ...ways.map((way) => (taking.includes(way) ? 'yes' : ''))];
+  }));
+}
+
+const refusalRows = refusals.map(({ one, other, reason, remedy }) => [one.label, other.label, reason, remedy]);
+
+export const combinationsPage = (): string => `# Combinations of learning options
+
+<!-- \`npm run reference\` writes this page from tools/reference/learning-options.ts. -->
+
+Any two options of a [way of training](../learning/ways-of-training.md) work together, unless [the pair is refused](#refused-pairs) before the run.
+\`npm test -- test/ml/pairs\` tries every pair on a model with [each kind of tensor](../learning/models.md#kinds-of-tensor):
+
+- All weights are finite, and trained tensors move.
+- Frozen tensors stay bit for bit, variances stay positive, and counters are whole.
+- The mean weighs updates by their samples. Under other rules, \`preAggregate\`, \`dp-fedavg\`, \`asynchronous\` and
+  \`gossip-averaging\`, samples give no weight.
+
+## Options of each section
+
+${optionsTable()}
+
+## Refused pairs
+
+${table(['option', 'with', 'because', 'instead'], refusalRows)}
+
+A [rule](../learning/robust-learning.md) is also refused where it gets too few updates for \`byzantine\`.
+`;
