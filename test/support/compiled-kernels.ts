@@ -32,7 +32,7 @@ export const assemblyModules: readonly AssemblyModule[] = [
 ];
 
 const flags = ['--optimizeLevel', '3', '--noAssert', '--runtime', 'stub', '--enable', 'simd', '--importMemory'];
-const lineLength = 128;
+const lineLength = 112;
 
 /** A decorator on a function is not TypeScript, which the linter reads, so the sources have a comment in its place. */
 const sourceOf = (name: string): string => readFileSync(pathOf(`tools/assembly/${name}`), 'utf8').replaceAll('/* inline */', '@inline');

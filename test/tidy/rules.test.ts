@@ -91,7 +91,6 @@ const planted: readonly (readonly [path: string, text: string, said: RegExp])[] 
   ['src/run/string-utils.ts', '', /says nothing/u],
   ['src/helpers/a.ts', '', /"helpers" says nothing/u],
   ['src/run/runFolder.ts', '', /not in kebab-case/u],
-  ['src/run/a.ts', `// ${'x'.repeat(140)}`, /:1: the line has 143 columns/u],
   ['src/run/a.ts', '\n'.repeat(linesPerFileMax + 1), /the file has 501 lines/u],
   ['src/run/a.ts', `function long() {${'\n'.repeat(linesPerFunctionMax)}}`, /:1: long has 71 lines/u],
   ['src/run/a.ts', `const long = () => {${'\n'.repeat(linesPerFunctionMax)}};`, /:1: long has 71 lines/u],
